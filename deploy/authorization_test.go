@@ -28,12 +28,13 @@ func permissions(t *testing.T) iam.Role {
 
 var (
 	ourTags = map[string]string{tags.Managed: "true", tags.Cluster: testCluster}
-	// eksTags are those that EKS sets on the launch templates of managed node groups, and in them on what they create.
+	// eksTags are the tags that EKS sets on the launch templates of managed node groups, and on the resources that
+	// those templates create.
 	eksTags = map[string]string{"eks:cluster-name": testCluster, "eks:nodegroup-name": "g5"}
 )
 
-// deniedOf returns the actions and types of resources that the role of capmgr may not use.
-func deniedOf(t *testing.T, l iam.Resources, actions ...string) (denied []string) {
+// deniedActions returns the actions and resource types that capmgr's role may not use.
+func deniedActions(t *testing.T, l iam.Resources, actions ...string) (denied []string) {
 	t.Helper()
 	requests, err := l.Requests(actions...)
 	if err != nil || len(requests) == 0 {
@@ -45,7 +46,7 @@ func deniedOf(t *testing.T, l iam.Resources, actions ...string) (denied []string
 	return denied
 }
 
-// TestRoleLaunches checks that capmgr can launch instances in the kinds of node groups that there are on EKS.
+// TestRoleLaunches checks that capmgr can launch instances in every kind of node group that EKS has.
 func TestRoleLaunches(t *testing.T) {
 	own, managed := iam.NewLaunch(ourTags, ourTags, ourTags), iam.NewLaunch(ourTags, eksTags, eksTags)
 	shared := own.With("capacity-reservation")
@@ -65,7 +66,7 @@ func TestRoleLaunches(t *testing.T) {
 		"managed node group, key pair and reservation": managed.With("key-pair",
 			"capacity-reservation", "placement-group"),
 	} {
-		if denied := deniedOf(t, l, iam.LaunchActions...); len(denied) > 0 {
+		if denied := deniedActions(t, l, iam.LaunchActions...); len(denied) > 0 {
 			t.Errorf("%s: the role may not %s", name, strings.Join(denied, ", "))
 		}
 	}
@@ -95,7 +96,7 @@ func TestRoleIsRestricted(t *testing.T) {
 	} {
 		l := iam.NewLaunch(ourTags, ourTags, ourTags)
 		c.change(&l)
-		if denied := deniedOf(t, l, iam.LaunchActions...); !slices.Contains(denied, c.want) {
+		if denied := deniedActions(t, l, iam.LaunchActions...); !slices.Contains(denied, c.want) {
 			t.Errorf("%s: denied are %q, want %s among them", name, denied, c.want)
 		}
 	}
@@ -113,14 +114,14 @@ func TestRoleChangesOnlyItsOwn(t *testing.T) {
 				Existing: map[string]map[string]string{c.kind: {tags.Managed: "true", tags.Cluster: cluster}},
 				Requested: map[string]map[string]string{c.kind: {
 					tags.Managed: "true", tags.Cluster: testCluster, tags.CapacityRequest: "ml/train"}}}
-			if got := len(deniedOf(t, l, c.action)) == 0; got != want {
+			if got := len(deniedActions(t, l, c.action)) == 0; got != want {
 				t.Errorf("%s for a resource of cluster %s: allowed %v, want %v", c.action, cluster, got, want)
 			}
 		}
 	}
 }
 
-// The reference omits this resource, which EC2 authorizes if a launch template tags Spot requests.
+// The AWS reference omits this resource, but EC2 checks it if a launch template tags Spot requests.
 func TestRoleRequestsSpotInstances(t *testing.T) {
 	r := iam.Request{
 		Action: "ec2:RunInstances", ARN: "arn:aws:ec2:us-east-1:" + iam.Account + ":spot-instances-request/*",
@@ -130,7 +131,8 @@ func TestRoleRequestsSpotInstances(t *testing.T) {
 	}
 }
 
-// TestPolicySize checks the limit of IAM for the inline policies of a role, 10,240 characters without white space.
+// TestPolicySize checks that the inline policies of the role stay within the IAM limit of 10,240 characters, not
+// counting white space.
 func TestPolicySize(t *testing.T) {
 	size := 0
 	for _, policy := range []string{"read", "scale", "launch", "interruption"} {

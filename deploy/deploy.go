@@ -1,4 +1,4 @@
-// Package deploy has the manifests that capmgr is installed with.
+// Package deploy contains the manifests that install capmgr.
 package deploy
 
 import "embed"

@@ -107,7 +107,7 @@ func object[T any](t *testing.T, kind, name string) *T {
 func TestEveryYAMLParses(t *testing.T) {
 	for _, path := range files(t, ".yaml") {
 		if strings.HasPrefix(path, "chart/templates/") {
-			continue // they are templates; capmgr.yaml has the result
+			continue // These files are templates. Their output is checked in capmgr.yaml.
 		}
 		data, err := os.ReadFile(path)
 		if err != nil {

@@ -40,8 +40,8 @@ var devicePluginNodes = &corev1.Affinity{
 		}}},
 }
 
-// TestDevicePluginRuns checks that the device plugin runs on the nodes of the guides with Kubernetes 1.34, whose images
-// set no label of NVIDIA. Otherwise, capmgr would launch nodes that never offer GPUs.
+// TestDevicePluginRuns checks that the device plugin runs on the nodes that the guides create with Kubernetes 1.34,
+// whose images set no NVIDIA label. Otherwise, capmgr would launch nodes that never offer GPUs.
 func TestDevicePluginRuns(t *testing.T) {
 	terraform, err := os.ReadFile("eks/terraform/main.tf")
 	if err != nil {

@@ -92,7 +92,7 @@ func TestRoleAllowsCurrentGInstances(t *testing.T) {
 	for _, instanceType := range []string{"g5.xlarge", "g6.xlarge", "g6e.12xlarge"} {
 		launch := iam.NewLaunch(ourTags, ourTags, ourTags)
 		launch.InstanceType = instanceType
-		if denied := deniedOf(t, launch, iam.LaunchActions...); len(denied) > 0 {
+		if denied := deniedActions(t, launch, iam.LaunchActions...); len(denied) > 0 {
 			t.Errorf("%s: denied are %v", instanceType, denied)
 		}
 	}

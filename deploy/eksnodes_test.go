@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// partOf returns the text of a file that the group of a regular expression matches.
-func partOf(t *testing.T, path, pattern string) []byte {
+// extract returns the part of a file that the capture group of a regular expression matches.
+func extract(t *testing.T, path, pattern string) []byte {
 	t.Helper()
 	text, err := os.ReadFile(path)
 	match := regexp.MustCompile(pattern).FindSubmatch(text)
@@ -26,10 +26,10 @@ func partOf(t *testing.T, path, pattern string) []byte {
 	return match[1]
 }
 
-// With Kubernetes 1.34 and without feature discovery, only the instance type says that a node of EKS has GPUs.
+// With Kubernetes 1.34 and without feature discovery, the instance type is the only sign that an EKS node has GPUs.
 func TestAgentRunsOnEKS(t *testing.T) {
 	affinity := &corev1.Affinity{}
-	text := partOf(t, "chart/templates/agent.yaml", `(?s) affinity:\n(.*?) *\{\{`)
+	text := extract(t, "chart/templates/agent.yaml", `(?s) affinity:\n(.*?) *\{\{`)
 	if err := yaml.Unmarshal(text, affinity); err != nil {
 		t.Fatal(err)
 	}
@@ -49,8 +49,8 @@ func TestAgentRunsOnEKS(t *testing.T) {
 // Bottlerocket ignores NVIDIA_VISIBLE_DEVICES in containers without CAP_SYS_ADMIN, and accepts this mount in its place.
 func TestAgentRequestsGPUsByMount(t *testing.T) {
 	const path = "chart/templates/agent.yaml"
-	volume := partOf(t, path, `name: ([\w-]+), mountPath: /var/run/nvidia-container-devices/all\b`)
-	partOf(t, path, `- name: `+string(volume)+`\s+hostPath: \{path: (/dev/null)\b`)
+	volume := extract(t, path, `name: ([\w-]+), mountPath: /var/run/nvidia-container-devices/all\b`)
+	extract(t, path, `- name: `+string(volume)+`\s+hostPath: \{path: (/dev/null)\b`)
 }
 
 // Maintenance is announced days ahead, and only once. The notice must outlast a weekend without a manager.
@@ -59,7 +59,7 @@ func TestQueueKeepsNotices(t *testing.T) {
 		"eks/interruption-queue.yaml":    `MessageRetentionPeriod: (\d+)`,
 		"eks/terraform/interruptions.tf": `message_retention_seconds += (\d+)`,
 	} {
-		seconds, err := strconv.Atoi(string(partOf(t, path, pattern)))
+		seconds, err := strconv.Atoi(string(extract(t, path, pattern)))
 		if kept := time.Duration(seconds) * time.Second; err != nil || kept < 3*24*time.Hour {
 			t.Errorf("%s keeps notices for %s: %v", path, kept, err)
 		}

@@ -51,7 +51,7 @@ func (s *statement) mutates() bool {
 	})
 }
 
-// Only the launch policy allows to launch instances.
+// Only the launch policy allows capmgr to launch instances.
 func TestActionsByPolicy(t *testing.T) {
 	want := map[string][]string{
 		"eks/iam/scale-policy.json": {"autoscaling:SetDesiredCapacity",
@@ -116,7 +116,7 @@ func awsCalls(t *testing.T) (calls []string) {
 	return calls
 }
 
-// capmgr cannot tag Auto Scaling groups: it could give itself permissions for any group.
+// capmgr must not be able to tag Auto Scaling groups, because it could then give itself permissions for any group.
 func TestPoliciesDenyTaggingGroups(t *testing.T) {
 	for _, path := range files(t, "-policy.json") {
 		for _, s := range statements(t, path) {

@@ -65,7 +65,7 @@ func queueNamed(t *testing.T, path, name string) *queuev2.Queue {
 	return nil
 }
 
-// The queues of the configuration and the parents of queues exist.
+// Every queue that the configuration names, and every parent queue, must exist.
 func TestQueuesExist(t *testing.T) {
 	for _, example := range []string{"kind", "eks", "autoscaler"} {
 		names := map[string]bool{"": true}
@@ -146,7 +146,7 @@ func TestDeployment(t *testing.T) {
 	}
 }
 
-// TestDefaultConfiguration: the chart works without values.
+// TestDefaultConfiguration checks that the chart works without any values.
 func TestDefaultConfiguration(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")
 	text := object[corev1.ConfigMap](t, "ConfigMap", "capmgr-config").Data["config.yaml"]
@@ -165,7 +165,7 @@ func TestDefaultConfiguration(t *testing.T) {
 	}
 }
 
-// The example has both providers with an external autoscaler, and no other.
+// The example must use both providers for external autoscalers, and no other provider.
 func TestAutoscalerConfiguration(t *testing.T) {
 	config, err := config.Load("autoscaler/config.yaml")
 	if err != nil {
@@ -295,8 +295,8 @@ func TestWebhookFailurePolicy(t *testing.T) {
 	}
 }
 
-// TestCertificatePermissions: only the Job that makes the certificate may change the webhook configuration, and only
-// that of capmgr.
+// TestCertificatePermissions checks that only the certificate Job may change a webhook configuration, and only capmgr's
+// own.
 func TestCertificatePermissions(t *testing.T) {
 	rules := slices.Concat(object[rbacv1.Role](t, "Role", "capmgr-certificate").Rules,
 		object[rbacv1.ClusterRole](t, "ClusterRole", "capmgr-certificate").Rules)
@@ -349,8 +349,8 @@ func TestKindCloud(t *testing.T) {
 	}
 }
 
-// The webhook sets the scheduler name in all examples. With KubeRay's batch scheduler besides, KubeRay rejects RayJobs
-// in K8sJobMode.
+// All examples rely on the webhook to set the scheduler name. If KubeRay's batch scheduler is enabled as well, KubeRay
+// rejects RayJobs in K8sJobMode.
 func TestWebhookSetsSchedulerName(t *testing.T) {
 	for _, path := range files(t, "config.yaml") {
 		config, err := config.Load(path)

@@ -7,8 +7,9 @@ import (
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
 )
 
-// KAI Scheduler accepts any queue and priority class, and GPU pods of other schedulers. Without policies.enforce, the
-// move to capmgr refuses none of them, nor the pods of a KubeRay operator in another namespace.
+// KAI Scheduler accepts any queue and priority class, and tolerates GPU pods from other schedulers. Unless
+// policies.enforce is set, a cluster that moves to capmgr must keep accepting all of these, and also the pods of a
+// KubeRay operator in another namespace.
 func TestPoliciesForTeamsOnlyWarn(t *testing.T) {
 	for _, name := range []string{"capmgr-queues", "capmgr-gpu-pods"} {
 		actions := object[admissionregistrationv1.ValidatingAdmissionPolicyBinding](t,

@@ -22,5 +22,5 @@ if [[ $actions == *Deny* ]]; then
   fi
   echo "This cluster enforces the rules for teams, so they stay enforced."
 fi
-# Fields of an installation that was made without --server-side have another owner.
+# If capmgr was installed without --server-side, its fields have a different owner, so conflicts must be forced.
 kubectl apply --server-side --force-conflicts -f - <<<"$manifests"

@@ -1,11 +1,12 @@
 # Values of the capmgr chart. All of them are optional.
 
-# Installs capmgr as an observer beside another scheduler and autoscaler: see docs/observer.md. It then only reports what the
-# cluster costs, and gets no webhook, policies, priority classes, queue or permission to change workloads and nodes.
+# Installs capmgr as an observer beside another scheduler and autoscaler. An observer only reports what the cluster
+# costs. It gets no webhook, policies, priority classes or queue, and no permission to change workloads or nodes. See
+# docs/observer.md.
 observeOnly: false
 
-# The configuration file of capmgr, as text. `--set-file config=FILE` reads it from a file, which `capmgr check FILE` can check
-# before. The default schedules on the existing nodes, and launches none.
+# The text of the capmgr configuration file. To read it from a file, use `--set-file config=FILE`, and validate the file
+# first with `capmgr check FILE`. With the default, capmgr schedules pods on the existing nodes and launches no nodes.
 config: |
   apiVersion: config.capmgr.io/v1alpha1
   kind: CapacityManagerConfiguration
@@ -17,8 +18,8 @@ config: |
   # Leaves the Ray workloads of all other namespaces to their schedulers:
   # ray: {namespaces: [team-a]}
 
-# Fields of the configuration that replace those of `config`: `--set configOverrides.limits.maxNodes=20`. Objects are
-# merged, and lists replaced. Helm refuses misspelled fields.
+# Overrides individual fields of `config`, for example `--set configOverrides.limits.maxNodes=20`. Objects are merged,
+# and lists are replaced. Helm refuses misspelled fields.
 configOverrides: {}
 
 image:
@@ -35,7 +36,7 @@ resources:
   requests: {cpu: 200m, memory: 256Mi}
   limits: {memory: 2Gi} # This is enough for 50,000 pods on 5,000 nodes; see docs/performance.md.
 
-# Environment variables of capmgr, and ConfigMaps or Secrets with them.
+# Environment variables for capmgr, and ConfigMaps or Secrets that contain more of them.
 env: []
 envFrom: []
 
@@ -48,48 +49,49 @@ tolerations: []
 
 # Creates the Queue `default` without limits.
 defaultQueue: true
-# Creates it with a Job instead, so that kubectl can apply the output of `helm template --include-crds` in one step.
+# Creates that Queue with a Job instead, so that kubectl can apply the output of `helm template --include-crds` in one
+# step.
 defaultQueueJob: false
 
 # Creates the PriorityClasses of KAI Scheduler: train, build-preemptible, build and inference.
 priorityClasses: true
 
-# Rules for teams that share the cluster: see docs/tenancy.md. `enabled: false` installs no policies. `enabled: true`,
-# the former value, enforces the rules whatever `enforce` says.
+# The rules for teams that share the cluster. See docs/tenancy.md. To install no policies, set `enabled: false`. The
+# former setting `enabled: true` enforces the rules regardless of `enforce`.
 policies:
-  # true denies what breaks the rules. false allows it: the user gets a warning, and the audit log gets an entry.
-  # If this is not set, a new installation only warns, and an upgrade keeps denying if the cluster denies now.
-  # `helm template` and Argo CD cannot see the cluster, so set the value if you use them.
+  # If true, requests that break the rules are denied. If false, they are allowed, but the user gets a warning and the
+  # audit log gets an entry. If this is not set, a new installation only warns, and an upgrade keeps denying if the
+  # cluster denies now. `helm template` and Argo CD cannot see the cluster, so set the value if you use them.
   enforce: null
-  # Namespaces whose pods may use any queue and scheduler, besides the one of capmgr.
+  # Namespaces whose pods may use any queue and scheduler. capmgr's own namespace is always excluded.
   excludedNamespaces: [kube-system, gpu-operator]
 
-# Kinds that own pods, besides those in docs/workloads.md. capmgr may then read their labels, and the policies check
-# them. With `gangs: true` it may also write its status, for kinds that have roles in `workloadKinds` of `config`.
-# For example: [{apiGroup: example.com, resources: [simulations], gangs: true}]
+# Additional kinds that own pods, beyond the ones in docs/workloads.md. capmgr gets permission to read their labels, and
+# the policies check them. If a kind has roles in the `workloadKinds` of `config`, set `gangs: true` so that capmgr may
+# also write its scheduling status. For example: [{apiGroup: example.com, resources: [simulations], gangs: true}]
 workloadResources: []
 
 # The ServiceAccount of the KubeRay operator, which creates pods for RayClusters in all queues.
 kuberay:
   serviceAccount: {namespace: default, name: kuberay-operator}
 
-# Reports the health and the use of GPUs: see docs/gpus.md. Needs NVIDIA's container runtime on GPU nodes, and a namespace in which
-# pods may see the processes of their node.
+# The agent reports the health and usage of GPUs. It needs NVIDIA's container runtime on the GPU nodes, and a namespace
+# in which pods may see the processes of their node. See docs/gpus.md.
 agent:
   enabled: false
   image:
     repository: ghcr.io/capmgr/capmgr-agent
     tag: "" # default: appVersion of the chart
     digest: "" # for example sha256:…; replaces the tag
-  runtimeClassName: "" # nvidia, if NVIDIA's runtime is not the default of the nodes
-  nodeSelector: {} # default: nodes with a label of AWS or NVIDIA for GPUs
+  runtimeClassName: "" # Set this to nvidia if NVIDIA's runtime is not the default on your nodes.
+  nodeSelector: {} # By default, the agent runs on nodes that have a GPU label from AWS or NVIDIA.
   resources:
     requests: {cpu: 10m, memory: 32Mi}
     limits: {memory: 128Mi}
-  # Announces so many GPUs that do not exist, to try capmgr on nodes without any.
+  # The number of fake GPUs to announce, so that you can try capmgr on nodes without GPUs.
   fakeGPUs: 0
 
-# Permissions for node groups with the provider provisioning-request.
+# Grants the permissions that node groups with the provider provisioning-request need.
 provisioningRequests: false
 
 networkPolicy:
@@ -97,7 +99,8 @@ networkPolicy:
   # Namespaces from which Prometheus may read the metrics.
   metricsFrom: {metrics: enabled}
 
-# Require the Prometheus Operator; the dashboard is for the sidecar of the Grafana chart. See docs/metrics.md.
+# These options require the Prometheus Operator. The dashboard is loaded by the sidecar of the Grafana chart. See
+# docs/metrics.md.
 observability:
   serviceMonitor: false
   alerts: false

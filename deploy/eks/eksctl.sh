@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
-# Completes the GPU node groups of eksctl.yaml, and prints a configuration of capmgr for them:
+# Finishes setting up the GPU node groups from eksctl.yaml, and prints a capmgr configuration for them:
 #
 #   deploy/eks/eksctl.sh >config.yaml
 #
-# eksctl cannot enable scale-in protection or tag launch templates, and it chooses the names of Auto Scaling groups.
+# This script is needed because eksctl cannot enable scale-in protection or tag launch templates, and because it chooses
+# the names of the Auto Scaling groups itself.
 set -euo pipefail
 cluster=capmgr-try
 export AWS_REGION=us-east-1 AWS_DEFAULT_REGION=us-east-1

@@ -1,4 +1,5 @@
-# CloudFormation template of the queue for aws.interruptionQueue, and of the EventBridge rules that send to it.
+# This CloudFormation template creates the SQS queue for aws.interruptionQueue, and the EventBridge rules that send
+# notices to it.
 AWSTemplateFormatVersion: "2010-09-09"
 Description: Notices of interrupted EC2 instances for capmgr
 Parameters:
@@ -8,7 +9,8 @@ Resources:
     Type: AWS::SQS::Queue
     Properties:
       QueueName: {"Fn::Sub": "capmgr-${ClusterName}"}
-      # Four days: maintenance is announced once, and capmgr may not run then.
+      # Keep notices for four days, because maintenance is announced only once and capmgr might not be running at that
+      # moment.
       MessageRetentionPeriod: 345600
       SqsManagedSseEnabled: true
   QueuePolicy:

@@ -1,5 +1,5 @@
-# Units: GPUs in devices, CPU in millicores, memory in megabytes. -1 is unlimited, and absent values are 0. The scaling limits
-# of the queues are in config.yaml.
+# GPUs are measured in devices, CPU in millicores, and memory in megabytes. -1 means unlimited, and omitted values are
+# 0. The scaling limits of the queues are in config.yaml.
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata:

@@ -3,8 +3,8 @@
 #
 #   deploy/eks/role.sh CLUSTER NODE_ROLE [INSTANCE_TYPE...]
 #
-# NODE_ROLE is the name of the IAM role of the GPU nodes. It may contain *, and so may the instance types that capmgr is allowed
-# to launch. Without any, it may launch g5, g6 and g6e instances.
+# NODE_ROLE is the name of the IAM role of the GPU nodes. The remaining arguments are the instance types that capmgr may
+# launch, by default g5, g6 and g6e instances. Both the role and the instance types may contain the wildcard *.
 set -euo pipefail
 cluster=$1 node_role=$2 role=$1-capmgr
 shift 2

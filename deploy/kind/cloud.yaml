@@ -1,5 +1,5 @@
-# The fake AWS of test/fakes/fakeaws, which adds a Node for each instance, KWOK, which simulates the kubelets of these nodes, and
-# test/fakes/fakedashboard, which simulates the dashboards of Ray heads.
+# This file runs three programs. The fake AWS (test/fakes/fakeaws) adds a Node for each instance. KWOK simulates the
+# kubelets of these nodes. The fake dashboard (test/fakes/fakedashboard) simulates the dashboards of Ray heads.
 apiVersion: v1
 kind: Namespace
 metadata: {name: capmgr-system}
@@ -49,7 +49,7 @@ spec:
   ports:
   - port: 4566
 ---
-# An HTTP proxy for KubeRay, which submits Ray jobs and reads their status with it.
+# KubeRay submits Ray jobs and reads their status through this HTTP proxy.
 apiVersion: v1
 kind: Service
 metadata: {name: ray-dashboards, namespace: capmgr-system}
@@ -64,7 +64,7 @@ metadata: {name: cloud, namespace: capmgr-system}
 spec:
   selector:
     matchLabels: {app: cloud}
-  # Two fake AWS would add different nodes.
+  # Two copies of the fake AWS would add different nodes, so they must never run at the same time.
   strategy: {type: Recreate}
   template:
     metadata:
@@ -88,8 +88,8 @@ spec:
         args: [--listen=:8265]
       - name: kwok
         image: registry.k8s.io/kwok/kwok:v0.8.0
-        # Without --node-ip, because kind's network would add a route to that address for each node, and fail. Without
-        # pod-complete.yaml, so that pods of Jobs run until they are deleted, like all others.
+        # --node-ip is omitted, because kind's network would try to add a route to that address for each node, and fail.
+        # pod-complete.yaml is omitted, so that the pods of Jobs run until they are deleted, like all other pods.
         args:
         - --manage-all-nodes=false
         - --manage-nodes-with-annotation-selector=kwok.x-k8s.io/node=fake
@@ -100,6 +100,7 @@ spec:
       volumes:
       - name: config
         configMap: {name: cloud}
-      # How KWOK changes the status of nodes and pods. up.sh creates it from KWOK's own files.
+      # The stages tell KWOK how to change the status of nodes and pods. install.sh creates this ConfigMap from KWOK's
+      # own files.
       - name: stages
         configMap: {name: kwok}

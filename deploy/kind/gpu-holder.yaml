@@ -1,5 +1,5 @@
-# For KWOK: the kubelet puts what a container writes to its termination log into the status of the pod. The pods that hold shared GPUs
-# report their GPU in this way.
+# A real kubelet copies a container's termination log into the status of its pod, which is how the pods that hold shared
+# GPUs report their GPU. This stage makes KWOK do the same.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -15,7 +15,8 @@ step 'create the cluster'
 if ! kind get clusters --quiet | grep -qx capmgr; then
   kind create cluster --config deploy/kind/cluster.yaml --wait 2m ${KIND_NODE_IMAGE:+--image "$KIND_NODE_IMAGE"}
 fi
-# kind removes this taint from single nodes. With it, Ray pods run only on simulated nodes, and do not pull images.
+# kind removes this taint in a cluster with a single node. Restore it, so that Ray pods run only on simulated nodes and
+# pull no images.
 kubectl taint node capmgr-control-plane --overwrite node-role.kubernetes.io/control-plane:NoSchedule >/dev/null
 
 step 'load the images'
@@ -35,7 +36,7 @@ stages=(_output/share/kwok/stages/*/*.yaml deploy/kind/gpu-holder.yaml)
 kubectl -n capmgr-system create configmap kwok "${stages[@]/#/--from-file=}" --dry-run=client --output yaml | apply -f -
 
 step 'install capmgr'
-# The Job of the chart makes the API server trust the webhook, without which Ray pods are not scheduled by capmgr.
+# The chart's Job makes the API server trust the webhook. Until it has finished, Ray pods are not assigned to capmgr.
 helm upgrade --install capmgr deploy/chart --kube-context kind-capmgr --namespace capmgr-system --wait \
   --wait-for-jobs --values deploy/kind/values.yaml --set-file config=deploy/kind/config.yaml >/dev/null
 apply -f deploy/kind/queues.yaml

@@ -1,5 +1,5 @@
-# The queues of KubeRay's samples for KAI Scheduler. Units: GPUs in devices, CPU in millicores, memory in megabytes. -1 is
-# unlimited, and absent values are 0.
+# These are the queues from KubeRay's samples for KAI Scheduler. GPUs are measured in devices, CPU in millicores, and
+# memory in megabytes. -1 means unlimited, and omitted values are 0.
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata:

@@ -1,4 +1,5 @@
-# The network of EC2, by the labels that the cloud provider for AWS sets on nodes. See docs/topology.md.
+# This Topology describes the EC2 network, using the labels that the AWS cloud provider sets on nodes. See
+# docs/topology.md.
 apiVersion: kai.scheduler/v1alpha1
 kind: Topology
 metadata:

@@ -21,7 +21,7 @@ groups:
       description: The log of the leader has the errors ("Scheduling cycle had errors").
 
   - alert: CapmgrAPIErrors
-    # Other components export the first metric as well. The second one selects the leader.
+    # Other components also export the first metric, so the second metric restricts the alert to capmgr's leader.
     expr: |
       sum by (instance) (rate(rest_client_requests_total{code=~"5..|<error>"}[5m])) > 0.1
       and on (instance) capmgr_last_scheduling_cycle_timestamp_seconds
@@ -39,7 +39,7 @@ groups:
       description: They did not become ready with all GPUs before the provision timeout, are no longer ready, or are cordoned.
 
   - alert: CapmgrLaunchesFailing
-    # Without InsufficientCapacity, which is common for GPUs and ends by itself.
+    # InsufficientCapacity is left out, because it is common for GPUs and goes away by itself.
     expr: sum by (node_group, outcome) (increase(capmgr_node_launches_total{outcome=~"QuotaExceeded|ProviderRefused"}[30m])) > 0
     labels: {severity: warning}
     annotations:

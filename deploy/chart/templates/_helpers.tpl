@@ -13,8 +13,8 @@ app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 {{- end }}
 
 {{- /*
-The configuration file. It keeps its text unless it has overrides, needs the namespace of the release, or is for an observer.
-An observer has no webhook, so the templates that ask for this field make nothing for it.
+Renders the configuration file. Its text is kept as written, unless it has overrides, needs the release namespace, or is for an observer.
+An observer's configuration has no webhook field, so the templates that depend on that field render nothing.
 */}}
 {{- define "capmgr.config" -}}
 {{- $file := fromYaml .Values.config }}
@@ -32,14 +32,14 @@ An observer has no webhook, so the templates that ask for this field make nothin
 {{- if deepEqual $config $file }}{{ .Values.config }}{{ else }}{{ toYaml $config }}{{ end }}
 {{- end }}
 
-{{- /* Not empty unless policies.enabled is false, or capmgr only observes. */}}
+{{- /* Returns a non-empty string if the policies are installed. They are omitted for observers, and if policies.enabled is false. */}}
 {{- define "capmgr.hasPolicies" -}}
 {{- if and (not .Values.observeOnly) (ne (toString .Values.policies.enabled) "false") }}true{{ end }}
 {{- end }}
 
 {{- /*
-Not empty if the rules for teams are enforced only because the cluster enforces them already. Earlier charts enforced
-them by default, so the values of such a release do not say that they are. `lookup` finds nothing in `helm template`.
+Returns a non-empty string if the rules for teams are enforced only because the cluster already enforces them. Earlier charts enforced
+them by default, so the values of such a release do not mention it. Note that `lookup` finds nothing in `helm template`.
 */}}
 {{- define "capmgr.keepsEnforcing" -}}
 {{- if and (kindIs "invalid" .Values.policies.enforce) (kindIs "invalid" .Values.policies.enabled) }}
@@ -50,20 +50,20 @@ them by default, so the values of such a release do not say that they are. `look
 {{- end }}
 {{- end }}
 
-{{- /* Not empty if the rules for teams are enforced. `policies.enabled: true` is the former way to ask for that. */}}
+{{- /* Returns a non-empty string if the rules for teams are enforced. `policies.enabled: true` is the former way to ask for that. */}}
 {{- define "capmgr.enforces" -}}
 {{- if or .Values.policies.enforce .Values.policies.enabled (include "capmgr.keepsEnforcing" .) }}true{{ end }}
 {{- end }}
 
 {{- /*
-What follows from a violation of the rules for teams. deploy/upgrade.sh reads the comments that this template and the
+Returns the actions for a violation of the rules for teams. deploy/upgrade.sh reads the comments that this template and the
 next one write, to enforce the rules in deploy/capmgr.yaml without Helm.
 */}}
 {{- define "capmgr.violations" -}}
 {{- if include "capmgr.enforces" . }}[Deny]{{ else }}[Warn, Audit] # [Deny] if the rules are enforced{{ end }}
 {{- end }}
 
-{{- /* An expression that fails denies nothing either if violations do not. */}}
+{{- /* If violations are not denied, an expression that fails to evaluate must not deny the request either. */}}
 {{- define "capmgr.failurePolicy" -}}
 {{- if include "capmgr.enforces" . }}Fail{{ else }}Ignore # Fail if the rules are enforced{{ end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- /* The resources of the built-in kinds whose objects are gangs, and so get a scheduling status. */}}
+{{- /* Lists the resources of the built-in kinds whose objects are gangs. capmgr writes a scheduling status to them. */}}
 {{- define "capmgr.gangResources" -}}
 - {apiGroup: kubeflow.org, resources: [jaxjobs, mpijobs, pytorchjobs, tfjobs, xgboostjobs]}
 - {apiGroup: jobset.x-k8s.io, resources: [jobsets]}
@@ -11,7 +11,7 @@
 {{- end }}
 {{- end }}
 
-{{- /* All custom resources whose labels count for pods. */}}
+{{- /* Lists all custom resources whose labels apply to the pods that they own. */}}
 {{- define "capmgr.workloadResources" -}}
 {{ include "capmgr.gangResources" . }}
 - {apiGroup: leaderworkerset.x-k8s.io, resources: [leaderworkersets]}

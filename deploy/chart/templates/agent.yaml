@@ -1,7 +1,7 @@
 {{- with .Values.agent }}
 {{- if .enabled }}
 {{- $fake := .fakeGPUs }}
-# Reports the GPUs of its node on a GPUNode.
+# The agent reports the GPUs of each node in a GPUNode object.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -31,9 +31,10 @@ spec:
       {{- end }}
       {{- if $fake }}
       securityContext:
-        runAsUser: 0 # for the sockets of the kubelet
+        runAsUser: 0 # The kubelet's sockets require root.
       {{- else }}
-      # Processes use GPUs, and their control groups say to which pods they belong.
+      # The agent must see the node's processes. It finds the pod of each process that uses a GPU from its control
+      # group.
       hostPID: true
       securityContext: {{- include "capmgr.podSecurityContext" $ | nindent 8 }}
       {{- end }}
@@ -49,7 +50,7 @@ spec:
           valueFrom:
             fieldRef: {fieldPath: spec.nodeName}
         {{- if not $fake }}
-        # NVIDIA's container runtime adds the library of the driver.
+        # This makes NVIDIA's container runtime add the driver's library to the container.
         - {name: NVIDIA_VISIBLE_DEVICES, value: all}
         - {name: NVIDIA_DRIVER_CAPABILITIES, value: utility}
         {{- end }}
@@ -65,7 +66,8 @@ spec:
       - name: health
         hostPath: {path: /run/capmgr, type: DirectoryOrCreate}
         {{- else }}
-        # Bottlerocket ignores NVIDIA_VISIBLE_DEVICES in unprivileged containers. NVIDIA's runtime takes this mount for the same request.
+        # Bottlerocket ignores NVIDIA_VISIBLE_DEVICES in unprivileged containers. NVIDIA's runtime accepts this mount as
+        # an equivalent request.
         volumeMounts:
         - {name: all-gpus, mountPath: /var/run/nvidia-container-devices/all, readOnly: true}
       volumes:
@@ -78,13 +80,13 @@ spec:
       affinity:
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
-            nodeSelectorTerms: # one of them
+            nodeSelectorTerms: # A node has to match only one of these terms.
             - matchExpressions: [{key: k8s.amazonaws.com/accelerator, operator: Exists}]
             - matchExpressions: [{key: nvidia.com/gpu.product, operator: Exists}]
             - matchExpressions: [{key: nvidia.com/gpu.present, operator: In, values: ["true"]}]
             - matchExpressions: [{key: karpenter.k8s.aws/instance-gpu-manufacturer, operator: In, values: [nvidia]}]
             - matchExpressions: [{key: eks.amazonaws.com/instance-gpu-manufacturer, operator: In, values: [nvidia]}]
-            - matchExpressions: # nodes of EKS 1.34 have none of these labels by themselves
+            - matchExpressions: # On EKS 1.34, nodes have none of the labels above by default.
               - key: node.kubernetes.io/instance-type
                 operator: In
                 values: [
@@ -112,12 +114,12 @@ metadata:
   name: capmgr-agent
   labels: {{- include "capmgr.agentLabels" $ | nindent 4 }}
 rules:
-# The policy capmgr-gpu-nodes allows an agent to write the GPUNode of its own node only.
+# The policy capmgr-gpu-nodes allows each agent to write only the GPUNode of its own node.
 - apiGroups: [capmgr.io]
   resources: [gpunodes]
   verbs: [get, create, update]
 - apiGroups: [""]
-  resources: [nodes] # the owner of the GPUNode
+  resources: [nodes] # The Node is the owner of the GPUNode.
   verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1

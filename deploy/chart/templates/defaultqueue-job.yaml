@@ -1,10 +1,10 @@
 {{- if and (not .Values.observeOnly) .Values.defaultQueue .Values.defaultQueueJob }}
-# Creates the Queue `default`, without limits, unless it exists. kubectl cannot create a custom resource in the same
-# command as its definition.
+# This Job creates the Queue `default`, without limits, unless it already exists. A Job is needed because kubectl cannot
+# create a custom resource in the same command as its definition.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # A Job cannot be changed, so each version has its own.
+  # A Job cannot be changed, so each version gets a Job with a different name.
   name: capmgr-default-queue-{{ include "capmgr.image" . | sha256sum | trunc 8 }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}

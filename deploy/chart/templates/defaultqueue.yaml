@@ -1,5 +1,6 @@
 {{- if and (not .Values.observeOnly) .Values.defaultQueue (not .Values.defaultQueueJob) }}
-# For workloads without a queue label. Units: GPUs in devices, CPU in millicores, memory in megabytes; -1 is unlimited.
+# This queue is for workloads without a queue label. GPUs are measured in devices, CPU in millicores, and memory in
+# megabytes. -1 means unlimited.
 apiVersion: scheduling.run.ai/v2
 kind: Queue
 metadata:

@@ -8,8 +8,8 @@ metadata:
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
-  # The API server creates objects without the webhook while the Service has no pod that answers. It takes seconds until all nodes
-  # know that a pod is ready, or that it ends.
+  # While no pod behind the Service responds, the API server creates objects without calling the webhook. It takes a few
+  # seconds until all nodes know that a pod is ready or is terminating, so a rollout must not proceed immediately.
   minReadySeconds: 5
   selector:
     matchLabels:
@@ -23,7 +23,7 @@ spec:
       labels:
         app.kubernetes.io/name: capmgr
       annotations:
-        # A change of the configuration starts a rollout. If it is invalid, the old pods keep running.
+        # A configuration change starts a rollout. If the new configuration is invalid, the old pods keep running.
         checksum/config: {{ (include "capmgr.config" .) | sha256sum }}
     spec:
       serviceAccountName: capmgr
@@ -69,7 +69,7 @@ spec:
         envFrom: {{- toYaml . | nindent 8 }}
         {{- end }}
         env:
-        # Near the limit, the garbage collector runs more often, instead of the container being killed.
+        # This makes the garbage collector run more often near the memory limit, so that the container is not killed.
         - name: GOMEMLIMIT
           valueFrom:
             resourceFieldRef: {resource: limits.memory}
@@ -91,7 +91,7 @@ spec:
       tolerations: {{- toYaml . | nindent 6 }}
       {{- end }}
       affinity:
-        # Not on GPU nodes, because capmgr would prevent their scale-down.
+        # Avoid GPU nodes, because capmgr's own pods would prevent their scale-down.
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
@@ -99,7 +99,7 @@ spec:
               - {key: nvidia.com/gpu.product, operator: DoesNotExist}
               - {key: nvidia.com/gpu.present, operator: NotIn, values: ["true"]}
               - {key: kubernetes.io/os, operator: In, values: [linux]}
-        # Preferred, because a cluster may have only one node.
+        # The anti-affinity is only preferred, because a cluster may have only one node.
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
           - weight: 100

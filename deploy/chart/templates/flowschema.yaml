@@ -1,5 +1,5 @@
-# Leader election has its own priority level in the API server, so that its lease is renewed while capmgr's other requests are
-# queued. By default, that holds for ServiceAccounts in kube-system only.
+# Leader election gets its own priority level in the API server, so that the Lease is renewed even while capmgr's other
+# requests are queued. By default, only ServiceAccounts in kube-system get that level.
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:

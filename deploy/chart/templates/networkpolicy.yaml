@@ -1,7 +1,7 @@
 {{- if .Values.networkPolicy.enabled }}
 {{- $config := include "capmgr.config" . | fromYaml }}
-# Pods reach only the webhook, because the API server has no address that a policy could name, and Prometheus the metrics, from
-# the namespaces of networkPolicy.metricsFrom. Kubelets always reach the health checks.
+# The webhook is open to all pods, because the API server has no address that a policy could name. The metrics are open
+# only to the namespaces in networkPolicy.metricsFrom. Kubelets can always reach the health checks.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

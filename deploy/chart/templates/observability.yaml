@@ -5,7 +5,7 @@ metadata:
   name: capmgr
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
-{{- if .Values.observeOnly }}{{/* The other alerts are about scheduling, and one of them fires if there is none. */}}
+{{- if .Values.observeOnly }}{{/* The other alerts are about scheduling, and one of them would fire because an observer does not schedule. */}}
 spec:
   groups:
   - name: capmgr

@@ -1,5 +1,5 @@
 {{- if include "capmgr.hasPolicies" . }}
-# capmgr launches and terminates the instances that CapacityRequests name.
+# CapacityRequests need protection, because capmgr launches and terminates the instances that they name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,5 +1,5 @@
 {{- if include "capmgr.hasPolicies" . }}
-# capmgr does not use GPUs that GPUNodes call unhealthy, and may replace their nodes.
+# GPUNodes need protection, because capmgr avoids the GPUs that they report as unhealthy, and may replace those nodes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

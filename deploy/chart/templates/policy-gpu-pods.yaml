@@ -1,8 +1,9 @@
 {{- if include "capmgr.hasPolicies" . }}
-# Pods that kube-scheduler or their creator places on GPU nodes use capacity that was bought or vacated for others.
+# If kube-scheduler or a pod's creator places the pod on a GPU node, it takes capacity that was bought or freed for
+# other workloads.
 #
-# If violations are denied, Ray pods that are created while the webhook is not available are as well. KubeRay creates
-# them again when it is.
+# If the rules are enforced, this policy also denies Ray pods that are created while the webhook is unavailable. KubeRay
+# creates them again once the webhook is back.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -32,12 +33,12 @@ spec:
   - name: isOurs
     {{- $schedulers := (include "capmgr.config" . | fromYaml).schedulerNames | default (list "capmgr" "kai-scheduler") }}
     expression: {{ printf "variables.pod.spec.?schedulerName.orValue('') in %s" (toJson $schedulers) | quote }}
-  - name: opensGPUs # of other pods
+  - name: opensGPUs # Such a pod can access the GPUs of other pods.
     expression: >-
       variables.containers.exists(c, c.?env.orValue([]).exists(e,
         e.name == 'NVIDIA_VISIBLE_DEVICES' && !(e.?value.orValue('') in ['', 'none', 'void'] && !has(e.valueFrom)) &&
         e.?valueFrom.?fieldRef.?fieldPath.orValue('') != "metadata.annotations['capmgr.io/visible-gpus']"))
-  - name: mayBind # as schedulers and the controller of DaemonSets may, and administrators
+  - name: mayBind # Schedulers, the DaemonSet controller and administrators may bind pods.
     expression: "authorizer.group('').resource('pods').subresource('binding').namespace(request.namespace).check('create').allowed()"
   validations:
   - expression: "!variables.usesGPUs || variables.isOurs"

@@ -1,5 +1,5 @@
 {{- if include "capmgr.hasPolicies" . }}
-# Warns about changes to Queues that are valid and seldom meant. It never refuses one.
+# This policy warns about changes to Queues that are valid but probably unintended. It never refuses a change.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

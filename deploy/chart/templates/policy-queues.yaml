@@ -1,6 +1,6 @@
 {{- if include "capmgr.hasPolicies" . }}
-# Users need the verb "use" on the queue and on the priority class of a workload. Otherwise, they could use the quota of other teams
-# and preempt their work.
+# Users need the verb "use" on the queue and on the priority class of a workload. Without this check, they could use the
+# quota of other teams and preempt their workloads.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -19,9 +19,9 @@ spec:
     - {apiGroups: [{{ .apiGroup }}], apiVersions: ["*"], resources: [{{ join ", " .resources }}], operations: [CREATE, UPDATE]}
     {{- end }}
   variables:
-  - name: versions # an update is checked only if it changes what this policy is about
+  - name: versions # An update is checked only if it changes a field that this policy covers.
     expression: "[dyn(object), request.operation == 'UPDATE' ? dyn(oldObject) : dyn({})]"
-  - name: rayGroups # of each version: the head and the worker groups
+  - name: rayGroups # For each version, this lists the head and the worker groups.
     expression: >-
       variables.versions.map(o, [
         o.?spec.?headGroupSpec, o.?spec.?rayClusterSpec.?headGroupSpec, o.?spec.?rayClusterConfig.?headGroupSpec,
@@ -33,8 +33,8 @@ spec:
         o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]))
   - name: sparkRoles
     expression: "variables.versions.map(o, [o.?spec.?driver, o.?spec.?executor].map(r, r.orValue(dyn({}))))"
-  # Of each version: the object itself, and the templates of the pods that controllers create for it. KubeRay also copies
-  # the field labels of a group to its pods, so the group counts as their metadata.
+  # For each version, this lists the object itself and the templates of the pods that controllers create for it. KubeRay
+  # also copies the labels field of a group to its pods, so the group is treated as pod metadata too.
   - name: templates
     expression: >-
       [0, 1].map(k, [
@@ -48,7 +48,8 @@ spec:
         variables.sparkRoles[k].map(r, optional.of(dyn({'metadata': r, 'spec': r}))) +
         variables.rayGroups[k].map(g, g.?template) +
         variables.rayGroups[k].filter(g, has(g.labels)).map(g, optional.of(dyn({'metadata': g}))))
-  # Of each version: the pod templates of a Kubeflow job. They have no order, because they are the values of a map.
+  # For each version, this lists the pod templates of a Kubeflow job. They have no order, because they are the values of
+  # a map.
   - name: replicaTemplates
     expression: >-
       variables.versions.map(o, o.?spec.?pytorchReplicaSpecs.or(o.?spec.?tfReplicaSpecs).or(o.?spec.?jaxReplicaSpecs)
@@ -77,8 +78,9 @@ spec:
         v.map(t, t.?metadata.?labels[?'priorityClassName'].orValue('')) +
         v.map(t, t.?metadata.?labels[?'ray.io/priority-class-name'].orValue('')) +
         v.map(t, t.?spec.?priorityClassName.orValue('')))
-  # Objects have the same name in many places, and an expression can check two names. So of each list, there is what
-  # differs from its first name, then from the second one, and so on.
+  # An object usually repeats the same name in many places, but one expression can check only two names. The following
+  # variables therefore remove duplicates step by step: first the entries that equal the first name, then the entries
+  # that equal the second name, and so on.
   - name: queues1
     expression: >-
       variables.queues[0].filter(name, name != '' && variables.queues[0] != variables.queues[1]) +

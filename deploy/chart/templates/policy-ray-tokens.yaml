@@ -1,13 +1,14 @@
 {{- if and (not .Values.observeOnly) (semverCompare ">=1.36-0" .Capabilities.KubeVersion.Version) }}
-# The heads of RayClusters with token authentication answer only with the token, which is in a Secret of KubeRay. capmgr has no
-# permission for Secrets. It sends an empty patch of the RayCluster as a dry run, and the API server adds the token to the answer.
+# The head of a RayCluster with token authentication responds only to clients that have its token, which KubeRay keeps
+# in a Secret. capmgr has no permission to read Secrets. Instead, it sends an empty patch for the RayCluster as a dry
+# run, and this policy makes the API server add the token to the response.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
   name: capmgr-ray-tokens
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:
-  failurePolicy: Ignore # without the token, capmgr does not query the head; nothing else is affected
+  failurePolicy: Ignore # Without the token, capmgr does not query the head. Nothing else is affected.
   reinvocationPolicy: Never
   matchConstraints:
     resourceRules:
@@ -36,7 +37,7 @@ metadata:
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:
   policyName: capmgr-ray-tokens
-  paramRef: # in the namespace of the RayCluster
+  paramRef: # The parameter is looked up in the namespace of the RayCluster.
     selector:
       matchExpressions:
       - {key: ray.io/cluster, operator: Exists}

@@ -1,6 +1,6 @@
 {{- if include "capmgr.hasPolicies" . }}
-# KubeRay's operator does not survive billions of replicas, or quantities such as 1E2000000000. capmgr does not schedule such
-# RayClusters either.
+# The KubeRay operator cannot handle billions of replicas, or quantities such as 1E2000000000. capmgr does not schedule
+# such RayClusters either.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -11,7 +11,7 @@ spec:
   matchConstraints:
     resourceRules:
     - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayclusters, rayjobs, rayservices], operations: [CREATE, UPDATE]}
-  matchConditions: # what existed before can be labelled and deleted
+  matchConditions: # Objects that already exist can still be labeled and deleted.
   - name: new-spec
     expression: "request.operation == 'CREATE' || dyn(object).spec != dyn(oldObject).spec"
   variables:

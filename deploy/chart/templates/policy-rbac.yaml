@@ -42,7 +42,7 @@ rules:
   resourceNames: [train]
   verbs: [use]
 {{- $configured := (include "capmgr.config" . | fromYaml).defaultQueue }}
-{{- /* Workloads without a label use that of the configuration anyway. KAI Scheduler's examples name it. */}}
+{{- /* Workloads without a label get the configured default queue anyway, and KAI Scheduler's examples name it explicitly. */}}
 {{- with list (ternary "default" "" .Values.defaultQueue) $configured | compact | uniq }}
 - apiGroups: [scheduling.run.ai]
   resources: [queues]

@@ -8,8 +8,8 @@
 {{- with $key.values }}{{ $_ := set $values $name . }}{{ end }}
 {{- end }}
 {{- $rayNamespaces := dig "ray" "namespaces" list (include "capmgr.config" . | fromYaml) }}
-# Warns about labels and annotations that are misspelled, misplaced or renamed, and about invalid values. It never
-# refuses an object.
+# This policy warns about labels and annotations that are misspelled, misplaced or renamed, and about invalid values. It
+# never refuses an object.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -42,8 +42,8 @@ spec:
   variables:
   - name: old
     expression: "oldObject == null ? dyn({}) : dyn(oldObject)"
-  # The next two are lists of [key, value] from the object and its pod template. They have only what this request
-  # changes, so that a mistake is not reported again with every update.
+  # The next two variables are lists of [key, value] pairs from the object and its pod template. They contain only what
+  # this request changes, so that a mistake is not reported again with every update.
   {{- range $field := list "labels" "annotations" }}
   - name: {{ $field }}
     expression: >-

@@ -1,6 +1,6 @@
 {{- if include "capmgr.hasPolicies" . }}
-# A pod gets its shared GPUs, and its queue is charged for them, by annotations. Users could otherwise open any GPU of the node, or pay for
-# less than they use.
+# Annotations determine which shared GPUs a pod gets, and how much its queue is charged for them. Without this policy,
+# users could access any GPU on the node, or pay for less than they use.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -20,7 +20,8 @@ spec:
     expression: >-
       ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices', 'gpu-fraction-container-name'] +
       (variables.before.map(key, key) + variables.after.map(key, key)).filter(key, key.startsWith('nvidia.com/container.'))
-  # The webhook lets the container take its GPUs from the annotation. KAI Scheduler changes that in its own pods.
+  # The webhook configures the container to read its GPUs from the annotation. KAI Scheduler changes that in its own
+  # pods.
   - name: isPrepared
     expression: >-
       object.spec.?schedulerName.orValue('') == 'kai-scheduler' ||

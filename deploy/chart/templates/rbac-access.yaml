@@ -1,4 +1,5 @@
-# RoleBindings tell capmgr for which namespaces to review the access of a user. The rest is what `capmgr plan -f` checks.
+# capmgr reads RoleBindings to find the namespaces in which it has to review a user's access. The other permissions are
+# for the checks that `capmgr plan -f` makes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -30,7 +31,7 @@ subjects:
   name: capmgr
   namespace: {{ .Release.Namespace }}
 ---
-# For users who may see all nodes, queues and costs. It is not bound by default: see docs/tenancy.md.
+# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/tenancy.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

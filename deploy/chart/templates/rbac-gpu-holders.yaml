@@ -1,6 +1,6 @@
 {{- if not .Values.observeOnly }}
-# capmgr creates the pods that take shared GPUs from the kubelets. Who creates pods can use all ServiceAccounts and Secrets of their
-# namespace, so that an admission policy allows only these pods.
+# capmgr creates holder pods, which obtain the shared GPUs from the kubelets. Anyone who can create pods can use every
+# ServiceAccount and Secret in their namespace, so an admission policy restricts capmgr to these pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

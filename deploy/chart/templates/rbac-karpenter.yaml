@@ -1,6 +1,6 @@
 {{- if not .Values.observeOnly }}
-# Permissions for the provider karpenter: create and delete NodeClaims, and read what they are made from.
-# The chart binds the role if a node group has this provider.
+# The provider karpenter needs to create and delete NodeClaims, and to read the objects that they are based on. The
+# chart binds this role if a node group uses that provider.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

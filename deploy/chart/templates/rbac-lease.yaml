@@ -1,4 +1,4 @@
-# The Lease for leader election. RBAC cannot restrict create by name.
+# This role covers the Lease for leader election. RBAC cannot restrict the verb create to a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,4 +1,5 @@
-# The ConfigMaps of the ledger. capmgr creates them by server-side apply, for which RBAC does restrict create by name.
+# This role covers the ledger's ConfigMaps. capmgr creates them with server-side apply, because RBAC can then restrict
+# the verb create to their names.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

@@ -1,6 +1,6 @@
 {{- if not .Values.observeOnly }}
-# Permissions for the provider provisioning-request: create ProvisioningRequests and their PodTemplates, and annotate the
-# pods that use them. The value provisioningRequests binds the role.
+# The provider provisioning-request needs to create ProvisioningRequests and their PodTemplates, and to annotate the
+# pods that use them. The chart binds this role if the value provisioningRequests is true.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,5 @@
-# Resources that capmgr watches. The plugins of kube-scheduler need Services, volumes and workload controllers.
+# This role covers the resources that capmgr watches. The kube-scheduler plugins need Services, volumes and workload
+# controllers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -49,19 +50,19 @@ rules:
   resources: [capacitybuffers]
   verbs: [list, watch]
 - apiGroups: [""]
-  resources: [podtemplates] # of CapacityBuffers
+  resources: [podtemplates] # CapacityBuffers refer to PodTemplates.
   verbs: [list, watch]
-# Owners of pods, and PodGroups of KAI Scheduler. capmgr watches a kind when a pod refers to it.
+# These are the owners of pods, and KAI Scheduler's PodGroups. capmgr starts to watch a kind when a pod refers to it.
 {{- range include "capmgr.workloadResources" . | fromYamlArray }}
 - apiGroups: [{{ .apiGroup }}]
   resources: [{{ join ", " .resources }}]
   verbs: [list, watch]
 {{- end }}
-# Objects that are read again before they are changed.
+# capmgr reads these objects again before it changes them.
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get]
-# What provisioners report about claims.
+# Provisioners report on volume claims in events.
 - apiGroups: [""]
   resources: [events]
   verbs: [list]

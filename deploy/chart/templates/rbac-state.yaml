@@ -1,5 +1,6 @@
 {{- if not .Values.observeOnly }}
-# The ConfigMap that preserves capmgr's state across restarts. RBAC cannot restrict create by name.
+# This role covers the ConfigMap that preserves capmgr's state across restarts. RBAC cannot restrict the verb create to
+# a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -11,7 +12,7 @@ rules:
   resources: [configmaps]
   resourceNames: [capmgr-state]
   verbs: [get, update]
-# Its name in earlier versions.
+# Earlier versions used this name for the ConfigMap.
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: [capmgr-memory]

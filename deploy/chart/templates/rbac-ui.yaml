@@ -1,4 +1,5 @@
-# For users of `capmgr status` and `capmgr ui`, which connect to the pods of capmgr. It is not bound by default: see docs/ui.md.
+# This role is for users of `capmgr status` and `capmgr ui`, which connect to the capmgr pods. It is not bound by
+# default. See docs/ui.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -13,7 +14,8 @@ rules:
   resources: [pods/portforward]
   verbs: [get, create]
 ---
-# capmgr recognizes users by their client certificates as the API server does, which publishes the CA for that.
+# capmgr authenticates users by their client certificates, as the API server does. It needs to read the CA that the API
+# server publishes for this purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

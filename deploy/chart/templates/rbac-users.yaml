@@ -1,5 +1,5 @@
 {{- if not .Values.observeOnly }}
-# Aggregated to the roles view, edit and admin. Queues are cluster-scoped, so that reading them requires a
+# This role is aggregated to the roles view, edit and admin. Queues are cluster-scoped, so reading them requires a
 # ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -17,7 +17,7 @@ rules:
   resources: [capacityrequests]
   verbs: [get, list, watch]
 ---
-# Aggregated to the role admin only, because queues divide the cluster among tenants.
+# This role is aggregated only to the role admin, because queues divide the cluster among tenants.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,5 +1,5 @@
 {{- if not .Values.observeOnly }}
-# Resources that capmgr changes.
+# This role covers the resources that capmgr changes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -10,7 +10,7 @@ rules:
 - apiGroups: [""]
   resources: [pods/binding]
   verbs: [create]
-# Give volumes to the claims of pods that wait for their first consumer, as the ClusterRole system:volume-scheduler allows.
+# Bind volumes to claims that wait for their first consumer. The ClusterRole system:volume-scheduler allows the same.
 - apiGroups: [""]
   resources: [persistentvolumes, persistentvolumeclaims]
   verbs: [update]
@@ -26,7 +26,8 @@ rules:
 - apiGroups: [""]
   resources: [pods/status]
   verbs: [patch]
-# Evict pods. Delete those that PodDisruptionBudgets have protected for the disruptionBudgetTimeout of their queue.
+# Evict pods. Delete them instead if a PodDisruptionBudget has protected them for longer than their queue's
+# disruptionBudgetTimeout.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]

@@ -29,5 +29,5 @@ spec:
     scheme: https
     bearerTokenFile: /var/run/secrets/kubernetes.io/serviceaccount/token
     tlsConfig:
-      insecureSkipVerify: true # each replica makes its own certificate when it starts
+      insecureSkipVerify: true # Each replica generates its own certificate when it starts.
 {{- end }}

@@ -1,10 +1,10 @@
 {{- if hasKey (include "capmgr.config" . | fromYaml) "webhook" }}
-# The Job makes the certificate of the webhook. It has a ServiceAccount of its own, because the permission to change a webhook
-# configuration exposes every object that is created. capmgr itself may only read the certificate.
+# This Job generates the webhook's certificate. It has its own ServiceAccount, because anyone who can change a webhook
+# configuration can see every object that is created. capmgr itself may only read the certificate.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # A Job cannot be changed, so that each version and configuration has its own.
+  # A Job cannot be changed, so each version and configuration gets a Job with a different name.
   name: capmgr-certificate-{{ print (include "capmgr.image" .) (include "capmgr.config" .) | sha256sum | trunc 8 }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}

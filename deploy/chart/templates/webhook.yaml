@@ -47,8 +47,8 @@ webhooks:
   rules:
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
 {{- end }}
-# capmgr schedules pods that use a part of a GPU only with these changes: without them, they could use all GPUs of their
-# node. Their controllers create them again when the webhook is available.
+# A pod that uses a fraction of a GPU could access all GPUs on its node unless this webhook changes it, so capmgr does
+# not schedule it without these changes. Its controller creates it again once the webhook is available.
 - name: shared-gpus.capmgr.io
   admissionReviewVersions: [v1]
   sideEffects: None
@@ -71,7 +71,7 @@ webhooks:
       object.spec.?schedulerName.orValue('') in {{ toJson (without $schedulers "kai-scheduler") }}
   rules: &pods
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
-# Where KAI Scheduler runs, these pods are its own.
+# If KAI Scheduler also runs in the cluster, these pods belong to it.
 - name: kai-shared-gpus.capmgr.io
   admissionReviewVersions: [v1]
   sideEffects: None

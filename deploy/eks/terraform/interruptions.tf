@@ -1,4 +1,5 @@
-# The queue for notices of interrupted instances, as in ../interruption-queue.yaml, which has the event patterns.
+# This is the SQS queue for interruption notices. It matches ../interruption-queue.yaml, which also provides the event
+# patterns.
 
 locals {
   event_patterns = {
@@ -8,8 +9,8 @@ locals {
 }
 
 resource "aws_sqs_queue" "interruptions" {
-  name                      = "capmgr-${var.cluster_name}" # the policies name it
-  message_retention_seconds = 345600                       # four days, for notices of maintenance
+  name                      = "capmgr-${var.cluster_name}" # The IAM policies refer to this name.
+  message_retention_seconds = 345600                       # Keep maintenance notices for four days.
   sqs_managed_sse_enabled   = true
 }
 

@@ -22,13 +22,15 @@ data "aws_subnet" "this" {
   }
 }
 
-# The image of EKS with the driver of NVIDIA. A new release becomes a new version of the launch templates, for new nodes only.
+# This is the EKS image with the NVIDIA driver. Each new release creates a new version of the launch templates, which
+# affects only new nodes.
 data "aws_ssm_parameter" "image" {
   name = "/aws/service/eks/optimized-ami/${data.aws_eks_cluster.this.version}/amazon-linux-2023/x86_64/nvidia/recommended/image_id"
 }
 
 locals {
-  # capmgr may only change Auto Scaling groups and instances with these tags, and use launch templates with them.
+  # capmgr may change only the Auto Scaling groups and instances that have these tags, and may use only launch templates
+  # that have them.
   tags = {
     "capmgr.io/managed" = "true"
     "capmgr.io/cluster" = var.cluster_name
@@ -63,7 +65,8 @@ locals {
         }
         kubelet = {
           config = { registerWithTaints = [local.taint] }
-          # The device plugin of NVIDIA only runs on nodes with the second label, which the images set since Kubernetes 1.35.
+          # NVIDIA's device plugin runs only on nodes with the second label. The images set that label themselves only
+          # since Kubernetes 1.35.
           flags = ["--node-labels=k8s.amazonaws.com/accelerator=${accelerator},nvidia.com/gpu.present=true"]
         }
       })
@@ -136,7 +139,7 @@ resource "aws_autoscaling_group" "gpu" {
   protect_from_scale_in = true
   suspended_processes   = ["AZRebalance"]
 
-  # Otherwise protected instances prevent that Terraform deletes the group.
+  # Without this, protected instances would prevent Terraform from deleting the group.
   force_delete = true
 
   launch_template {

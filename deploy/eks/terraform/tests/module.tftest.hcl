@@ -40,7 +40,7 @@ run "module" {
     error_message = "tests/config.yaml differs from:\n${output.capmgr_config}"
   }
 
-  # What `capmgr doctor` checks.
+  # `capmgr doctor` makes the same checks.
   assert {
     condition = alltrue([for group in aws_autoscaling_group.gpu :
       group.protect_from_scale_in && contains(group.suspended_processes, "AZRebalance") && group.min_size == 0
@@ -64,7 +64,7 @@ run "module" {
     error_message = "The launch templates lack the label, taint, tags or security group: ${jsonencode(values(aws_launch_template.gpu)[0])}"
   }
 
-  # All policies in ../iam, except for that for IAM roles for service accounts.
+  # The module must use every policy in ../iam, except the trust policy for IAM roles for service accounts.
   assert {
     condition = (toset([for name, _ in local.policies : "${name}-policy.json"]) ==
     setsubtract(fileset("../iam", "*-policy.json"), ["trust-policy.json"]))

@@ -129,7 +129,8 @@ resource "aws_eks_addon" "pod_identity" {
 module "capmgr" {
   source = "../.."
 
-  # The ID is the name, and not known before the cluster exists. Otherwise Terraform would look for the cluster too early.
+  # The ID equals the name, but is unknown until the cluster exists. Using it keeps Terraform from looking up the
+  # cluster too early.
   cluster_name   = aws_eks_cluster.this.id
   subnets        = { for zone, subnet in aws_subnet.this : zone => subnet.id }
   instance_types = { "g5.xlarge" = 4 }
