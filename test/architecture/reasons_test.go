@@ -19,6 +19,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
+// These are the titles of the sections in docs/reasons.md that list reasons.
+const (
+	workloadSection = "Reasons in the status of a workload"
+	purchaseSection = "Reasons in the status of a node purchase"
+	eventSection    = "Events that capmgr records"
+)
+
 // readReasons returns the reasons in each section of docs/reasons.md, by its title. A reason is a heading or the first
 // cell of a row. The tests in test/scenarios check the examples on that page.
 func readReasons(t *testing.T) map[string][]string {
@@ -36,9 +43,9 @@ func readReasons(t *testing.T) map[string][]string {
 			sections[current] = append(sections[current], m[1])
 		}
 	}
-	for _, title := range []string{"Gangs", "CapacityRequests", "Events"} {
+	for _, title := range []string{workloadSection, purchaseSection, eventSection} {
 		if sections[title] == nil {
-			t.Fatalf("docs/reasons.md has no section %s", title)
+			t.Fatalf("docs/reasons.md has no section %q", title)
 		}
 	}
 	return sections
@@ -56,14 +63,14 @@ func TestReasonsAreDocumented(t *testing.T) {
 		t.Errorf("plan.Reasons() differs from the constants (-constants +list):\n%s", diff)
 	}
 	sections := readReasons(t)
-	if diff := cmp.Diff(reasons, sections["Gangs"]); diff != "" {
+	if diff := cmp.Diff(reasons, sections[workloadSection]); diff != "" {
 		t.Errorf("reasons of statuses (-code +docs):\n%s", diff)
 	}
-	if diff := cmp.Diff(v1alpha1.CapacityRequestReasons(), sections["CapacityRequests"]); diff != "" {
+	if diff := cmp.Diff(v1alpha1.CapacityRequestReasons(), sections[purchaseSection]); diff != "" {
 		t.Errorf("reasons of CapacityRequests (-code +docs):\n%s", diff)
 	}
 	for _, name := range eventReasons(packages) {
-		if !slices.Contains(sections["Events"], name) {
+		if !slices.Contains(sections[eventSection], name) {
 			t.Errorf("event reason %s is not documented", name)
 		}
 	}
