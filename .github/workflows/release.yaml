@@ -1,4 +1,5 @@
-# Publishes a release for each tag: the image and the chart to the registry, binaries, manifests and checksums to the release page.
+# Publishes a release for each tag. The images and the chart go to the registry. The binaries, manifests and checksums go to the
+# release page, together with the release's section of the changelog.
 name: release
 on:
   push:
@@ -18,6 +19,8 @@ jobs:
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v5
         with: {go-version-file: go.mod}
+      # This step comes first, so that a missing changelog section stops the release before anything is published.
+      - run: tools/release-notes.sh "$VERSION" >"$RUNNER_TEMP/notes.md"
       # The tests with real Ray need user namespaces, which Ubuntu restricts.
       - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
@@ -33,4 +36,4 @@ jobs:
           _output/bin/helm push "_output/release/capmgr-${VERSION#v}.tgz" "oci://$REGISTRY/charts"
       - name: create the release
         env: {GH_TOKEN: "${{ secrets.GITHUB_TOKEN }}"}
-        run: gh release create "$VERSION" --title "$VERSION" --notes-file CHANGELOG.md _output/release/*
+        run: gh release create "$VERSION" --title "$VERSION" --notes-file "$RUNNER_TEMP/notes.md" _output/release/*
