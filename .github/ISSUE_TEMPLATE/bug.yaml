@@ -1,5 +1,5 @@
 name: Bug report
-description: capmgr does something wrong. For a vulnerability, see SECURITY.md.
+description: Report a problem with capmgr. To report a vulnerability, see SECURITY.md.
 body:
   - type: textarea
     attributes:
@@ -9,13 +9,13 @@ body:
   - type: textarea
     attributes:
       label: Versions
-      description: The output of `capmgr version`, and the versions of Kubernetes and KubeRay.
+      description: Paste the output of `capmgr version`, and give the versions of Kubernetes and KubeRay.
     validations: {required: true}
   - type: textarea
     attributes:
       label: Diagnosis
-      description: The output of `capmgr doctor` and `capmgr explain -v TYPE/NAME`.
+      description: Paste the output of `capmgr doctor` and `capmgr explain -v TYPE/NAME`.
   - type: textarea
     attributes:
       label: Snapshot
-      description: Attach the file of `capmgr snapshot -o cluster.json.gz` if its names, labels and images may be public.
+      description: Run `capmgr snapshot -o cluster.json.gz` and attach the file, but only if the names, labels and images in your cluster may be made public.

@@ -9,4 +9,4 @@ body:
   - type: textarea
     attributes:
       label: What have you tried?
-      description: If another scheduler or autoscaler does this, say how.
+      description: If another scheduler or autoscaler already does this, describe how.

@@ -14,7 +14,7 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-        with: {fetch-depth: 0} # the upgrade tests build earlier versions
+        with: {fetch-depth: 0} # The upgrade tests build earlier versions.
       - uses: actions/setup-go@v5
         with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
       # The tests with real Ray need user namespaces, which Ubuntu restricts.

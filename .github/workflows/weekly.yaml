@@ -1,4 +1,4 @@
-# Runs the targets of the Makefile that take too long, or need too much, to run for every change.
+# Runs the Makefile targets that take too long, or need too much setup, to run for every change.
 name: weekly
 on:
   schedule:
@@ -32,7 +32,7 @@ jobs:
           - run: make test-oldest
           - run: make test-properties
           - run: make test-ray
-          # Ubuntu does not let other users than root create network namespaces.
+          # On Ubuntu, only root can create network namespaces.
           - run: sudo env "PATH=$PATH" make test-real-ray
           - run: make test-samples
           - run: make test-simulation
@@ -41,7 +41,7 @@ jobs:
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
-        with: {fetch-depth: 0} # the upgrade tests build earlier versions
+        with: {fetch-depth: 0} # The upgrade tests build earlier versions.
       - uses: actions/setup-go@v5
         with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
       - if: matrix.packages
