@@ -22,8 +22,8 @@ var protected = fakeaws.GroupConfig{
 	Name: "g5-a", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 100, ProtectNewInstances: true,
 }
 
-// TestMatchDesiredSize lets instances die while AWS has no capacity to replace them. When it has some again, perhaps at
-// night, no node may appear that nothing needs.
+// TestMatchDesiredSize lets instances die while AWS has no capacity to replace them. When capacity returns, perhaps at
+// night, Auto Scaling must not launch nodes that nothing needs.
 func TestMatchDesiredSize(t *testing.T) {
 	a := newAccount(t, protected)
 	p := a.provider()
@@ -66,7 +66,8 @@ func (l launchFirst) SetDesiredCapacity(
 	return l.sizeSetter.SetDesiredCapacity(ctx, in, o...)
 }
 
-// TestMatchDesiredSizeRacesLaunch lets another client launch between read and write. Its instances stay, and count.
+// TestMatchDesiredSizeRacesLaunch lets another client launch instances between the read and the write. These instances
+// must survive and be included in the desired size.
 func TestMatchDesiredSizeRacesLaunch(t *testing.T) {
 	a := newAccount(t, protected)
 	p, other := a.provider(), a.provider()
@@ -103,10 +104,10 @@ func (a account) loseInstance(p *Provider) {
 	if err := a.admin.Fail(a.t.Context(), ids[0]); err != nil {
 		a.t.Fatal(err)
 	}
-	a.clock.Advance(time.Second) // which is how long the termination takes
+	a.clock.Advance(time.Second) // The termination takes one second.
 }
 
-// TestMatchDesiredSizeExcludesLaunches runs both at the same time, many times.
+// TestMatchDesiredSizeExcludesLaunches repeatedly runs MatchDesiredSize and Launch at the same time.
 func TestMatchDesiredSizeExcludesLaunches(t *testing.T) {
 	a := newAccount(t, protected)
 	p := a.provider()
@@ -139,8 +140,8 @@ func TestMatchDesiredSizeExcludesLaunches(t *testing.T) {
 	}
 }
 
-// TestMatchDesiredSizeRefuses checks the groups in which a lower size could terminate an instance, or is not capmgr's
-// to change.
+// TestMatchDesiredSizeRefuses checks groups in which a lower size could terminate an instance, and groups that capmgr
+// must not change.
 func TestMatchDesiredSizeRefuses(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*astypes.AutoScalingGroup)
@@ -179,7 +180,7 @@ func TestMatchDesiredSizeRefuses(t *testing.T) {
 					Nodegroup: &ekstypes.Nodegroup{Status: ekstypes.NodegroupStatusUpdating},
 				}, nil
 			}
-			p := f.provider(t, newClock()) // which cannot set a size
+			p := f.provider(t, newClock()) // This provider cannot set a size.
 			err := p.MatchDesiredSize(t.Context(), cloud.GroupConfig{
 				Name: "g5-a", CloudName: "g5-a", AllowShared: tc.shared,
 			})

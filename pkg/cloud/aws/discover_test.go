@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// withCPUs makes the instance type m5.large known, which has no GPUs.
+// withCPUs adds the instance type m5.large, which has no GPUs.
 func (f *fakeAPI) withCPUs() *fakeAPI {
 	known := f.describeTypes
 	f.describeTypes = func(in *ec2.DescribeInstanceTypesInput) (*ec2.DescribeInstanceTypesOutput, error) {
@@ -79,7 +79,7 @@ func TestDiscover(t *testing.T) {
 	}
 }
 
-// TestDiscoverSubnets checks that the subnets are those of running nodes.
+// TestDiscoverSubnets checks that Discover returns the subnets in which nodes are running.
 func TestDiscoverSubnets(t *testing.T) {
 	cpus := tagged(mixing(group("cpus", astypes.LifecycleStateInService), "m5.large"), "eks:cluster-name", "ray")
 	cpus.AvailabilityZones = []string{"us-east-1a", "us-east-1b"}

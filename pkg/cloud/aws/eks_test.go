@@ -28,7 +28,8 @@ func TestEKSUpdatesAndRepairs(t *testing.T) {
 	}
 }
 
-// Each service has its own VPC endpoint. Without private DNS names, variables of the SDK name them.
+// Each service has its own VPC endpoint. Without private DNS names, the endpoints are set in the SDK's environment
+// variables.
 func TestEndpointsOfServices(t *testing.T) {
 	g := fakeGroup("g")
 	g.EKSNodegroup = "g"

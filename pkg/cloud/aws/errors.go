@@ -54,8 +54,8 @@ func classify(err error) error {
 	return fmt.Errorf("%w: %w", policyOf(err), err)
 }
 
-// policyOf returns the error of package cloud for an SDK error. In case of doubt that is ErrUnknownOutcome, because repeating a
-// successful launch with another token would cost money.
+// policyOf maps an SDK error to one of the errors of package cloud. In case of doubt, it returns ErrUnknownOutcome,
+// because repeating a successful launch with another token would cost money.
 func policyOf(err error) error {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
 		if policy, known := codePolicy(api.ErrorCode(), api.ErrorMessage()); known {

@@ -45,7 +45,7 @@ func newAccountWith(t *testing.T, reservations []fakeaws.ReservationConfig, grou
 	return account{t, clock, fakeaws.NewAdmin(listening.URL), listening.URL}
 }
 
-// provider returns a provider for the account, as each replica of capmgr has one.
+// provider returns a new provider for the account. Each capmgr replica has its own.
 func (a account) provider() *Provider { return a.providerAs("administrator") }
 
 // providerAs returns a provider with an access key. The key "manager" has the policies of deploy/eks/iam.
@@ -84,7 +84,7 @@ func fakeGroup(name string) fakeaws.GroupConfig {
 		ProtectNewInstances: true}
 }
 
-// deny takes away the permission for an action of EC2.
+// deny removes the permission for an EC2 action.
 func (a account) deny(action string) {
 	a.t.Helper()
 	fault := fakeaws.Fault{Kind: fakeaws.Refuse, Service: "ec2", Operation: action, Code: "UnauthorizedOperation"}
@@ -129,7 +129,8 @@ func TestLaunchWithExpiredToken(t *testing.T) {
 	}
 }
 
-// Launches of one request in two zones use the same tag. A late repetition must find only the instances of its zone.
+// The launches of one request in two zones use the same tag. A launch that is repeated much later must find only the
+// instances in its own zone.
 func TestRepeatLaunchesInTwoZones(t *testing.T) {
 	g := fakeGroup("g")
 	g.MoreZones, g.SuspendedProcesses = []string{"us-east-1b"}, []string{"AZRebalance"}
@@ -224,7 +225,8 @@ func TestRebalancing(t *testing.T) {
 	}
 }
 
-// The shipped policies allow the whole life of an instance. Where they deny a launch, they also deny its dry run.
+// The shipped IAM policies must allow every step in the life of an instance. Wherever they deny a launch, they must
+// also deny its dry run.
 func TestShippedRole(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*fakeaws.GroupConfig)

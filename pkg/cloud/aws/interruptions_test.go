@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// Examples from the documentation of EC2 and AWS Health, shortened.
+// These are shortened examples from the EC2 and AWS Health documentation.
 const (
 	spotWarning = `{"version":"0","id":"1e5527d7-bb36-4607-3370-4164db56a40e","detail-type":"EC2 Spot Instance Interruption Warning","source":"aws.ec2",
 		"account":"123456789012","time":"1970-01-01T00:00:00Z","region":"us-east-1","resources":["arn:aws:ec2:us-east-1b:instance/i-0b662ef9931388ba0"],
@@ -46,7 +46,8 @@ func TestParseEvent(t *testing.T) {
 	}
 }
 
-// A message is deleted when it was handled, also if it is unknown. The others are received again.
+// A message is deleted once it has been handled, even if its kind is unknown. Messages that were not handled are
+// received again.
 func TestReceiveInterruptions(t *testing.T) {
 	f := &fakeAPI{}
 	p := f.provider(t, newClock())

@@ -206,7 +206,7 @@ func TestLaunchCancelled(t *testing.T) {
 	}
 }
 
-// AWS forgets client tokens. It would launch the instances of an old request again.
+// AWS eventually forgets client tokens, so repeating an old request would launch its instances again.
 func TestLaunchOldRequest(t *testing.T) {
 	c := newClock()
 	for name, tc := range map[string]struct {

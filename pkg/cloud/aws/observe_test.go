@@ -82,7 +82,7 @@ func TestObserveInvalidGroup(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*astypes.AutoScalingGroup)
 		shared bool
-		want   string // "" means usable
+		want   string // want is empty if the group is usable.
 	}{
 		"valid": {change: func(*astypes.AutoScalingGroup) {}},
 		"managed by Cluster Autoscaler": {
@@ -322,7 +322,7 @@ func TestObservePages(t *testing.T) {
 	f.describeGroups = func(
 		in *autoscaling.DescribeAutoScalingGroupsInput,
 	) (*autoscaling.DescribeAutoScalingGroupsOutput, error) {
-		// Two pages per call: the first half, then the rest.
+		// Each call returns two pages, with half of the groups on each.
 		names, half := in.AutoScalingGroupNames, len(in.AutoScalingGroupNames)/2
 		out := &autoscaling.DescribeAutoScalingGroupsOutput{}
 		if in.NextToken == nil {
@@ -401,7 +401,7 @@ func TestObserveErrors(t *testing.T) {
 	}
 }
 
-// TestObserveConcurrently is for the race detector.
+// TestObserveConcurrently exists to give the race detector something to check.
 func TestObserveConcurrently(t *testing.T) {
 	p := (&fakeAPI{}).withGroups(group("g5-a", astypes.LifecycleStateInService)).provider(t, newClock())
 	var wg sync.WaitGroup

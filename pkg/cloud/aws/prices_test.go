@@ -17,7 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// productsOf returns an answer of the price list with one document for each price.
+// productsOf returns a price list response with one document for each price.
 func productsOf(prices ...string) *pricing.GetProductsOutput {
 	out := &pricing.GetProductsOutput{}
 	for _, price := range prices {
@@ -86,7 +86,7 @@ func TestPriceSources(t *testing.T) {
 		region     string
 		configured bool
 		spot       bool
-		list       []string // prices; nil: not reachable
+		list       []string // list holds the prices. It is nil if the price list is unreachable.
 		spotPrices []string
 		want       float64
 	}{
@@ -174,7 +174,7 @@ func TestPricingRegion(t *testing.T) {
 	}
 }
 
-// Prices that arrive after Observe has returned are in the next one.
+// Prices that arrive after Observe has returned appear in the result of the next call.
 func TestSlowPrices(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		type input = ec2.DescribeSpotPriceHistoryInput
@@ -200,7 +200,7 @@ func TestSlowPrices(t *testing.T) {
 	})
 }
 
-// Prices are read in a goroutine of their own. After a panic there, the built-in price applies.
+// Prices are read in a separate goroutine. If it panics, the built-in price applies.
 func TestPanicInPriceRead(t *testing.T) {
 	f := &fakeAPI{getProducts: func(*pricing.GetProductsInput) (*pricing.GetProductsOutput, error) { panic("broken") }}
 	if got := f.provider(t, newClock()).OnDemandPrice(t.Context(), "g5.xlarge"); got != 1.006 {

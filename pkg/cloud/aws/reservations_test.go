@@ -86,7 +86,8 @@ func TestOpenReservation(t *testing.T) {
 	}
 }
 
-// Roles of earlier versions may not read reservations. Only a block cannot be used without knowing its end.
+// IAM roles from earlier versions are not allowed to read reservations. That only rules out Capacity Blocks, which
+// cannot be used without knowing when they end.
 func TestReservationsCannotBeRead(t *testing.T) {
 	for a, want := range map[account]error{newAccount(t, fakeGroup("g")): nil, newBlock(t): cloud.ErrRejected} {
 		a.deny("DescribeCapacityReservations")
@@ -153,7 +154,7 @@ func TestResourceGroup(t *testing.T) {
 	expect("with a role that never had the permission", a.provider(), 0, true)
 }
 
-// The dates of a block say when it is drained. The warning before its end changes nothing.
+// A Capacity Block is drained according to its current dates. The notice that AWS sends before its end changes nothing.
 func TestExtendedBlock(t *testing.T) {
 	a := newBlock(t)
 	p, extension := a.provider(), fakeaws.ReservationChange{Extend: fakeaws.For(24 * time.Hour)}

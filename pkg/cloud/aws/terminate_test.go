@@ -63,7 +63,7 @@ func TestTerminateInvalidGroup(t *testing.T) {
 	}
 }
 
-// largeGroup is a group with n instances, except those in gone.
+// largeGroup returns a group with n instances, minus the instances in gone.
 func largeGroup(n int, gone map[string]bool) astypes.AutoScalingGroup {
 	g := group("g5-a")
 	for i := range n {
@@ -159,8 +159,8 @@ func TestTerminateFailedActivity(t *testing.T) {
 	}
 }
 
-// Other clients change the desired capacity as well. capmgr would overwrite their changes if it set a number, except
-// where MatchDesiredSize makes sure that no instance is lost.
+// Other clients also change the desired capacity, and capmgr would overwrite their changes if it set an absolute
+// number. The only exception is MatchDesiredSize, which makes sure that no instance is lost.
 func TestDesiredCapacityIsNotSet(t *testing.T) {
 	files, err := filepath.Glob("*.go")
 	if err != nil || len(files) == 0 {

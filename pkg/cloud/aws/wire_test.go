@@ -21,12 +21,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// wire is a server for the operations that a test needs, in the formats of AWS.
+// wire is an HTTP server that implements the operations that a test needs, in the AWS wire formats.
 type wire struct {
 	*httptest.Server
 	mu    sync.Mutex
 	calls []url.Values
-	// refuses decides, by the number of changes before it, whether the provider may make a change; nil: it may.
+	// refuses gets the number of changes so far, and returns an error to refuse the next one. If it is nil, all changes
+	// are allowed.
 	refuses func(changes int) error
 	changes int
 	// reported has the operations and errors that the provider reported.
@@ -68,7 +69,7 @@ func (w *wire) ServeHTTP(rw http.ResponseWriter, r *http.Request) {
 	all[0](rw, r)
 }
 
-// of returns the calls of one operation.
+// of returns the recorded calls to one operation.
 func (w *wire) of(action string) []url.Values {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -116,7 +117,7 @@ func body(status int, text string) http.HandlerFunc {
 	}
 }
 
-// refusal returns an error in the format of Auto Scaling, ec2Refusal in that of EC2.
+// refusal returns an error in the Auto Scaling format. See ec2Refusal for the EC2 format.
 func refusal(status int, code, message string) http.HandlerFunc {
 	return body(status, fmt.Sprintf(
 		`<ErrorResponse><Error><Type>Sender</Type><Code>%s</Code><Message>%s</Message></Error><RequestId>r</RequestId></ErrorResponse>`, code, message))
@@ -156,7 +157,7 @@ func TestWireLaunchErrors(t *testing.T) {
 	for name, tc := range map[string]struct {
 		answer http.HandlerFunc
 		want   error
-		calls  int // 1: the SDK must not retry
+		calls  int // calls is 1 if the SDK must not retry.
 		code   string
 	}{
 		"capacity": {refusal(400, "InsufficientInstanceCapacity", "m"),
@@ -221,8 +222,8 @@ func TestWireLaunchErrors(t *testing.T) {
 	}
 }
 
-// TestWireLaunchAnsweredWithTokenAlone has the answer of AWS after a timeout. The launch may still succeed: instances
-// of another group would be launched in addition. It is no reason to wait forever.
+// TestWireLaunchAnsweredWithTokenAlone uses the response that AWS sends after a timeout. The launch may still succeed,
+// so falling back to another group could launch the instances twice. However, capmgr must not wait forever either.
 func TestWireLaunchAnsweredWithTokenAlone(t *testing.T) {
 	const answer = `<LaunchInstancesResponse><LaunchInstancesResult><AutoScalingGroupName>g5-a</AutoScalingGroupName><ClientToken>tok</ClientToken>` +
 		`<Instances/><Errors/></LaunchInstancesResult></LaunchInstancesResponse>`
@@ -263,8 +264,8 @@ func TestWireReportsRetriedRequests(t *testing.T) {
 	}
 }
 
-// TestWireRefusedChanges refuses changes after the first one, as for a leader that continues after a pause: it must
-// neither repeat a launch nor tag its instances.
+// TestWireRefusedChanges refuses every change after the first one, as happens to a former leader that resumes after a
+// pause. The provider must then neither repeat a launch nor tag its instances.
 func TestWireRefusedChanges(t *testing.T) {
 	for name, answer := range map[string]http.HandlerFunc{
 		"throttled": refusal(400, "Throttling", "Rate exceeded"), "launched": launched("", "i-1"),
@@ -314,7 +315,7 @@ func TestWireLaunchWithoutCredentials(t *testing.T) {
 func TestWireLaunchForm(t *testing.T) {
 	w := newWire(t, map[string][]http.HandlerFunc{
 		"LaunchInstances": {refusal(400, "Throttling", "Rate exceeded"), launched("", "i-1", "i-2")},
-		// EC2 does not know a new instance at once
+		// EC2 does not know a new instance immediately.
 		"CreateTags": {ec2Refusal("InvalidInstanceID.NotFound"), tagsAnswer[0]},
 	})
 	r := request(2)

@@ -359,7 +359,7 @@ func TestWithdraw(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	for k, want := range []int{0, 2, 2} { // waiting, of the later request, bound
+	for k, want := range []int{0, 2, 2} { // The pods are waiting, part of the later request, and bound, in this order.
 		if got := annotationsOf(t, c, pods[k]); len(got) != want {
 			t.Errorf("pod %d has the annotations %v, want %d", k, got, want)
 		}
@@ -383,7 +383,7 @@ func TestNodes(t *testing.T) {
 	}
 }
 
-// The default of the configuration is a class of Cluster Autoscaler.
+// The default class in the configuration must be one that Cluster Autoscaler knows.
 func TestDefaultClass(t *testing.T) {
 	if v1alpha1.BestEffortAtomicClass != v1.ProvisioningClassBestEffortAtomicScaleUp {
 		t.Errorf("got default class %s, want %s",

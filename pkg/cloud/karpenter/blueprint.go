@@ -21,13 +21,14 @@ type blueprint struct {
 	nodePool
 	// class is empty if capmgr cannot read this kind of node class.
 	class nodeClass
-	// defect says why no nodes can be launched at all, such as "does not exist". It is empty if there is no such reason.
+	// defect says why no nodes can be launched at all, such as "does not exist". It is empty if the NodePool works.
 	defect string
 }
 
 const defectMissing = "does not exist"
 
-// readBlueprint reads a NodePool and its node class. A missing object is a defect, and not an error.
+// readBlueprint reads a NodePool and its node class. If either is missing, it sets defect instead of returning an
+// error.
 func (p *Provider) readBlueprint(ctx context.Context, name string) (*blueprint, error) {
 	pool, err := get[nodePool](ctx, p.client, NodePoolKind, name)
 	if apierrors.IsNotFound(err) {
@@ -105,7 +106,7 @@ func (b *blueprint) template(g *cloud.PoolGroup) cloud.NodeTemplate {
 	return t
 }
 
-// version changes whenever new nodes may offer other resources than earlier ones.
+// version returns a string that changes whenever new nodes may offer different resources than earlier nodes.
 func (b *blueprint) version() string {
 	return fmt.Sprintf("%s/%d", b.Annotations[poolHashAnnotation], b.class.Generation)
 }

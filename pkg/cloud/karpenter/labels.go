@@ -21,7 +21,7 @@ func (p *nodePool) claimLabels() map[string]string {
 	labels := map[string]string{}
 	all := p.requirements()
 	for _, r := range all {
-		// Nothing else sets a label that users have invented, and a node without it would count as drifted.
+		// Nothing else would set a user-defined label, and Karpenter would consider a node without it to have drifted.
 		if !p.isSetByKarpenter(r.Key) && needsLabel(r) {
 			labels[r.Key] = all.anyValue(r.Key)
 		}

@@ -18,8 +18,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/guard"
 )
 
-// A launch waits only briefly for Karpenter, which would go on trying for five minutes. Meanwhile the other instances of the
-// launch cost money, and Karpenter adds no nodes for anybody else as long as any NodeClaim has no instance.
+// A launch waits only briefly for Karpenter, which would keep trying for five minutes. During that time, the other
+// instances of the launch would cost money. Karpenter also adds no nodes for anyone else while any NodeClaim is without
+// an instance.
 const (
 	// pollInterval is the time between two reads of the NodeClaims. Karpenter usually answers within a few seconds.
 	pollInterval = 500 * time.Millisecond
@@ -76,7 +77,7 @@ func (p *Provider) Launch(ctx context.Context, r cloud.LaunchRequest) ([]string,
 type launch struct {
 	*Provider
 	request cloud.LaunchRequest
-	// prefix begins the names of the NodeClaims, which end with a number.
+	// prefix is the common beginning of the NodeClaim names. Each name ends with a number.
 	prefix string
 }
 
@@ -86,7 +87,7 @@ func (l launch) claims(ctx context.Context) ([]nodeClaim, error) {
 	return slices.DeleteFunc(all, func(c nodeClaim) bool { return !strings.HasPrefix(c.Name, l.prefix) }), err
 }
 
-// namesExcept returns the names of the launch's NodeClaims, except for some.
+// namesExcept returns the names of the launch's NodeClaims, leaving out the given claims.
 func (l launch) namesExcept(claims []nodeClaim) (names []string) {
 	for k := range l.request.Count {
 		name := fmt.Sprint(l.prefix, k)
@@ -117,13 +118,14 @@ func (l launch) createMissing(ctx context.Context) error {
 	return writeAll(missing, func(name string) error { return l.createClaim(ctx, b.newClaim(name, zone, l.request)) })
 }
 
-// awaitAnswers returns the NodeClaims when none of them is worth waiting for any more.
+// awaitAnswers waits until Karpenter has launched or refused every NodeClaim, or until the time is up. It returns the
+// NodeClaims.
 func (l launch) awaitAnswers(ctx context.Context) ([]nodeClaim, error) {
 	for began := time.Now(); ; {
 		claims, err := l.claims(ctx)
 		waited := time.Since(began)
 		mayLaunch := func(c nodeClaim) bool { return isWaiting(&c) && (c.launchError() == nil || waited < retryTimeout) }
-		// A failed read is repeated here, because a new call would begin to wait anew.
+		// Retry a failed read here, because a new call to Launch would start the wait from the beginning.
 		if waited >= answerTimeout || ctx.Err() != nil || isRejection(err) || err == nil && !slices.ContainsFunc(claims, mayLaunch) {
 			return claims, cmp.Or(ctx.Err(), err)
 		}

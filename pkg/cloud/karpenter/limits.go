@@ -17,8 +17,8 @@ import (
 // resourceNodes is the name under which a NodePool limits the number of its nodes.
 const resourceNodes corev1.ResourceName = "nodes"
 
-// limits returns what the limits of the NodePool leave for capmgr's node groups. Karpenter checks them only before it creates a
-// NodeClaim itself, so capmgr has to keep to them.
+// limits returns how much of the NodePool's limits is left for capmgr's node groups. Karpenter checks these limits only
+// when it creates a NodeClaim itself, so capmgr has to enforce them for its own NodeClaims.
 func (p *observedPool) limits(g *cloud.PoolGroup) (limits []cloud.Limit) {
 	size := sizeOf(g.InstanceType, g.Template)
 	for _, name := range slices.Sorted(maps.Keys(p.Spec.Limits)) {

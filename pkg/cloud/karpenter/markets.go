@@ -11,12 +11,13 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// Markets returns the instance types and capacity types for which a NodePool needs node groups. These are the ones in the
-// catalog that it allows, and the ones of the nodes that capmgr has launched earlier, which it still has to terminate. A
-// NodePool that does not exist allows none.
+// Markets returns the combinations of instance type and capacity type for which a NodePool needs node groups. These are
+// the catalog entries that the NodePool allows, plus the markets of the nodes that capmgr launched earlier and still
+// has to terminate. A NodePool that does not exist allows no market.
 //
-// capacityType is the one that the configuration asks for, or empty. Without it, Spot instances are included only if the NodePool
-// has a requirement on the capacity type. Nobody should get them by omission, because an interruption stops a whole gang.
+// capacityType comes from the configuration, and may be empty. In that case, Spot instances are included only if the
+// NodePool has a requirement on the capacity type. Nobody should get Spot instances by accident, because an
+// interruption stops a whole gang.
 func (p *Provider) Markets(ctx context.Context, name, capacityType string) ([]cloud.Market, error) {
 	pool, err := get[nodePool](ctx, p.client, NodePoolKind, name)
 	if client.IgnoreNotFound(err) != nil {

@@ -105,8 +105,9 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 	if obstacle == "" {
 		return out
 	}
-	// An error would be wrong in two cases, which get a limit of 0 instead. Nothing is terminated in a group with an error, so
-	// its nodes would stay forever. And removing an instance type from a NodePool is an ordinary change that breaks nothing.
+	// In two cases, the group gets a limit of 0 instead of an error. If it still has instances, an error would keep
+	// them forever, because capmgr terminates nothing in a group with an error. And if its instance type was removed
+	// from the NodePool, that is an ordinary change and not a failure.
 	if len(out.Instances) == 0 && !p.excludes(g.Pool.Market) {
 		return cloud.NodeGroup{Name: g.Name, Err: obstacleError{p.Name, obstacle}}
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// obstacle says why no nodes of a group can be launched, as the continuation of "the NodePool". It is empty if they can.
+// obstacle says why no nodes of a group can be launched, or returns "" if they can. The text completes a sentence that
+// begins with "the NodePool".
 func (b *blueprint) obstacle(g cloud.GroupConfig) string {
 	switch m := g.Pool.Market; {
 	case b.defect != "":
@@ -39,7 +40,8 @@ func (e obstacleError) Error() string { return "NodePool " + e.nodePool + " " + 
 
 func (obstacleError) Unwrap() error { return cloud.ErrRejected }
 
-// obstacleSeparator precedes the obstacle in the name of the limit that stands for it.
+// obstacleSeparator separates the NodePool from the obstacle in the name of the zero limit that represents the
+// obstacle.
 const obstacleSeparator = ", which "
 
 // Obstacle says why the NodePool of an observed group can launch no nodes for it, in words that follow the name of the NodePool,

@@ -73,7 +73,7 @@ func inCluster(t *testing.T, name string, test func(c *cluster)) {
 	})
 }
 
-// change applies the manifests with pairs of old and new text.
+// change applies the manifests after replacing text in them. The arguments are pairs of old and new text.
 func (c *cluster) change(oldNew ...string) {
 	c.karpenter.Apply(strings.NewReplacer(oldNew...).Replace(manifests))
 }
@@ -157,7 +157,8 @@ spec:
 	})
 }
 
-// A node drifts from its launch on if it lacks a label that its NodePool requires, or has a value that the NodePool forbids.
+// Karpenter considers a node drifted from the start if it lacks a label that its NodePool requires, or has a value that
+// the NodePool forbids.
 func TestNodeClaimHasTheRequiredLabels(t *testing.T) {
 	for key, tc := range map[string]struct{ requirement, want string }{
 		"node.kubernetes.io/lifecycle":  {"operator: In, values: [normal]", "normal"},
@@ -275,7 +276,8 @@ func TestNodePoolThatNoLongerAllowsAnInstanceType(t *testing.T) {
 		c.mustLaunch("g5.xlarge", 1)
 		c.change("[g5, g6]", "[g6]")
 		for _, g := range c.observe(group("g5.xlarge"), group("g5.2xlarge")) {
-			// The existing node still uses a GPU of the limit, which the node groups for g6 must not get as well.
+			// The existing node still uses one GPU of the limit, so that GPU must not also be offered to the node
+			// groups for g6.
 			want := []cloud.Limit{
 				{Name: "NodePool gpu, which does not allow on-demand instances of type " + g.Name, PerNode: 1},
 				{Name: "limits.nvidia.com/gpu of NodePool gpu", Max: 16, PerNode: 1},

@@ -65,7 +65,7 @@ func (l launch) capacityEvent(ctx context.Context, claim string) string {
 	return events.Items[len(events.Items)-1].Message
 }
 
-// knownErrors are the error codes of EC2, and the reasons of Karpenter's provider for AWS, in lower case.
+// knownErrors lists, in lower case, the EC2 error codes and the reasons that Karpenter's AWS provider reports.
 var knownErrors = []struct {
 	text   string
 	reason error
@@ -78,7 +78,8 @@ var knownErrors = []struct {
 	{"nodeclassreadinessunknown", cloud.ErrThrottled},
 }
 
-// classify finds the reason in a message of Karpenter, which calls an exceeded quota insufficient capacity too.
+// classify finds the actual cause in a message from Karpenter. The text has to be examined, because Karpenter also
+// reports an exceeded quota as insufficient capacity.
 func classify(message string, otherwise error) error {
 	for _, known := range knownErrors {
 		if strings.Contains(strings.ToLower(message), known.text) {

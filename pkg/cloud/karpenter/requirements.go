@@ -96,7 +96,7 @@ func (all requirements) anyValue(key string) string {
 	return ""
 }
 
-// with returns the requirements with a single value for a label.
+// with returns the requirements with one label restricted to a single value.
 func (all requirements) with(key, value string) requirements {
 	others := slices.DeleteFunc(slices.Clone(all), func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
 	return append(others, corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{value}})

@@ -9,8 +9,8 @@ import (
 
 // Terminate deletes the NodeClaims of instances. Karpenter then deletes their nodes, and terminates the instances.
 //
-// The name of a NodeClaim stops being an ID when its instance is launched. A caller that still uses the name does not know the
-// node, and cannot have checked that it is empty.
+// The name of a NodeClaim serves as an instance ID only until the instance is launched, and is not accepted afterwards.
+// A caller that still uses the name does not know the node, so it cannot have checked that the node is empty.
 func (p *Provider) Terminate(ctx context.Context, g cloud.GroupConfig, instances []string) error {
 	claims, err := p.listClaims(ctx, launchedIn(g.Pool.NodePool))
 	if err != nil {
