@@ -19,7 +19,7 @@ func selector(expression string) []resourcev1.DeviceSelector {
 	return []resourcev1.DeviceSelector{{CEL: &resourcev1.CELDeviceSelector{Expression: expression}}}
 }
 
-// nvidia are the DeviceClasses of NVIDIA's driver.
+// nvidia returns the DeviceClasses of NVIDIA's driver.
 func nvidia() Classes {
 	class := func(name, kind string) *resourcev1.DeviceClass {
 		return &resourcev1.DeviceClass{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: resourcev1.DeviceClassSpec{

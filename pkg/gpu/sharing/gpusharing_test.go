@@ -119,13 +119,13 @@ func TestHeldGroup(t *testing.T) {
 	if got := sharing.HeldGroup(holder, "capmgr-system"); got != "g" {
 		t.Errorf("the holder has the group %q", got)
 	}
-	holder.Namespace = "ml" // where users can create pods
+	holder.Namespace = "ml" // Users can create pods in this namespace.
 	if got := sharing.HeldGroup(holder, "capmgr-system"); got != "" {
 		t.Errorf("a pod of a user holds the GPU of group %q", got)
 	}
 }
 
-// TestAnnotationsOfContainers: err is that of RequestOf, or else of Validate.
+// In TestAnnotationsOfContainers, err is the error from RequestOf or, if that succeeds, from Validate.
 func TestAnnotationsOfContainers(t *testing.T) {
 	const (
 		request = "nvidia.com/container.side.gpu-memory.request"

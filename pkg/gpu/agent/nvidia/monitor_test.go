@@ -25,14 +25,14 @@ import (
 // node is a node whose driver a test controls.
 type node struct {
 	gpus    []*device
-	err     nvml.Return // of the whole driver
+	err     nvml.Return // err is returned by every call to the driver.
 	hangs   time.Duration
-	events  []nvml.EventData // that have not been delivered
-	changes []change         // in the order of time
+	events  []nvml.EventData // events have not been delivered yet.
+	changes []change         // changes are sorted by time.
 	reports []v1alpha1.GPUNodeReport
 }
 
-// change happens to the node before the first call of the driver after a time.
+// change is applied to the node at the first call to the driver after a given time.
 type change struct {
 	after time.Duration
 	apply func(n *node)
@@ -40,17 +40,16 @@ type change struct {
 
 type device struct {
 	uuid    string
-	err     nvml.Return // of opening it
-	defect  bool        // its memory rows cannot be replaced
-	slow    uint64      // reasons for a lower speed
-	working []uint32    // processes that use it
-	samples nvml.Return // of the use by processes
+	err     nvml.Return // err is returned when the device is opened.
+	defect  bool        // defect means that its memory rows cannot be remapped.
+	slow    uint64      // slow holds the reasons for a reduced speed.
+	working []uint32    // working lists the processes that use the device.
+	samples nvml.Return // samples is the result of asking for the usage per process.
 
-	action *nvml.DeviceGpuRecoveryAction // nil: the driver is too old to report it
+	action *nvml.DeviceGpuRecoveryAction // action is nil if the driver is too old to report it.
 }
 
-// newNode returns a node with healthy GPUs. They are those of g5 instances:
-// https://aws.amazon.com/ec2/instance-types/g5
+// newNode returns a node with healthy GPUs, modeled on g5 instances: https://aws.amazon.com/ec2/instance-types/g5
 func newNode(gpus int) *node {
 	n := &node{}
 	for k := range gpus {
@@ -68,8 +67,8 @@ func (n *node) run(t *testing.T, last *v1alpha1.GPUNodeReport, d time.Duration) 
 	New(n.library(), "boot-1", last, podOf, slog.New(slog.DiscardHandler)).Run(ctx, func(r v1alpha1.GPUNodeReport) {
 		n.reports = append(n.reports, r)
 	})
-	time.Sleep(interval) // the last call of the driver returns
-	synctest.Wait()      // and is before what the test changes next
+	time.Sleep(interval) // Let the last call to the driver return.
+	synctest.Wait()      // That call must finish before the test changes the node again.
 	if len(n.reports) == 0 {
 		t.Fatal("the monitor reported nothing")
 	}
@@ -122,7 +121,7 @@ func busID(index int) (info nvml.PciInfo) {
 	return info
 }
 
-// handle returns the device as a driver with NVLink between the GPUs 0 and 1 does.
+// handle returns a mock of the device. GPUs 0 and 1 are connected by NVLink.
 func (d *device) handle(index int) nvml.Device {
 	return &mock.Device{
 		GetUUIDFunc:       func() (string, nvml.Return) { return d.uuid, nvml.SUCCESS },
@@ -197,8 +196,8 @@ func TestInventory(t *testing.T) {
 
 func TestFaults(t *testing.T) {
 	for name, tt := range map[string]struct {
-		changes []func(n *node) // one per minute
-		want    []string        // problems and slowdowns of the GPUs
+		changes []func(n *node) // One change is applied each minute.
+		want    []string        // want lists the problems and slowdowns of the GPUs.
 	}{
 		"none": {nil, []string{"", ""}},
 		"fell off the bus": {[]func(*node){func(n *node) { n.event(nvml.EventTypeXidCriticalError, 79, 1) }},
@@ -250,7 +249,7 @@ func TestFaults(t *testing.T) {
 	}
 }
 
-// asking changes the recovery action of the first GPU. The event does not say to what.
+// asking changes the recovery action of the first GPU. The event does not include the new action.
 func asking(action nvml.DeviceGpuRecoveryAction) func(*node) {
 	return func(n *node) {
 		n.gpus[0].action = &action
@@ -301,7 +300,7 @@ func TestRecovery(t *testing.T) {
 	}
 }
 
-// The driver reports a critical error only once, also to an agent that is restarted.
+// The driver reports a critical error only once, and does not repeat it for an agent that has restarted.
 func TestRestart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNode(2)
