@@ -181,7 +181,7 @@ func TestCounters(t *testing.T) {
 	}
 }
 
-// TestNames compares the metrics that are exported with those in the documentation, the alerts and the dashboard.
+// TestNames checks that the exported metrics match the metrics in the documentation, the alerts and the dashboard.
 func TestNames(t *testing.T) {
 	s, p := exampleCycle()
 	p.Budget = &plan.BudgetStatus{}
