@@ -37,7 +37,7 @@ func Run(step string, f func() error) (err error) {
 	return f()
 }
 
-// Get is Run for a function with a result. After a panic, the result is the zero value.
+// Get is like Run, for a function that returns a result. After a panic, the result is the zero value.
 func Get[T any](step string, f func() (T, error)) (result T, err error) {
 	err = Run(step, func() (err error) {
 		result, err = f()
@@ -46,7 +46,7 @@ func Get[T any](step string, f func() (T, error)) (result T, err error) {
 	return result, err
 }
 
-// Do is Run for a function that handles its own errors. It returns false if f has panicked.
+// Do is like Run, for a function that handles its own errors. It returns false if f has panicked.
 func Do(step string, f func()) (finished bool) {
 	return Run(step, func() error {
 		f()

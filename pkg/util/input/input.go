@@ -56,7 +56,7 @@ func ReadText(r io.Reader, limit MiB) ([]byte, error) {
 	return io.ReadAll(transform.NewReader(Limit(r, limit), unicode.BOMOverride(transform.Nop)))
 }
 
-// ReadFile is ReadText for a file. Its errors include the path.
+// ReadFile is like ReadText, but reads a file. Its errors include the path.
 func ReadFile(path string, limit MiB) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {

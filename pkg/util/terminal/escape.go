@@ -1,5 +1,5 @@
-// Package terminal writes the output of commands. It keeps control characters from the terminal, and shows that a command is
-// still working.
+// Package terminal writes the output of commands. It keeps control characters from reaching the terminal, and shows the
+// progress of long commands.
 package terminal
 
 import (
