@@ -107,8 +107,8 @@ func (f field) count(unset int) (int, error) {
 	return int(n), nil
 }
 
-// holds reports whether a condition is true. A condition is either a path, which must be set and not be an empty list, or has the form
-// path=value.
+// holds reports whether a condition is true. A condition is either a path, which must be set and must not be an empty
+// list, or has the form path=value.
 func (f field) holds(condition string) bool {
 	path, want, compares := strings.Cut(condition, "=")
 	return slices.ContainsFunc(f.all(path), func(found field) bool {

@@ -42,7 +42,7 @@ func TestWorkload(t *testing.T) {
 	}
 }
 
-// Most users may not list PriorityClasses. A warning must not claim then that one is missing.
+// Most users are not allowed to list PriorityClasses. In that case, a warning must not claim that a class is missing.
 func TestUnknownPriorityClasses(t *testing.T) {
 	for class, want := range map[string]string{
 		"urgent":    "",

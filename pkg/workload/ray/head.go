@@ -27,7 +27,7 @@ type Authentication string
 const (
 	TokenOfKubeRay  Authentication = "TokenOfKubeRay"  // KubeRay creates a token for each RayCluster.
 	TokenOfUser     Authentication = "TokenOfUser"     // The token is in a Secret that the RayCluster names.
-	KubernetesToken Authentication = "KubernetesToken" //nolint:gosec // not a token, but the kind of one, with access to the RayCluster
+	KubernetesToken Authentication = "KubernetesToken" //nolint:gosec // This is not a secret. It means a token with access to the RayCluster.
 
 	// CertificateOfKubeRay is signed by an authority that KubeRay creates for each RayCluster.
 	CertificateOfKubeRay Authentication = "CertificateOfKubeRay"

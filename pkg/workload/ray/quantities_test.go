@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
-// With the original quantities, decoding or the first comparison would not end.
+// Without bounding these quantities, decoding or the first comparison would never finish.
 func TestAbsurdQuantities(t *testing.T) {
 	for text, want := range map[string]string{
 		"1E2000000000": "1P", "184E6714073709551616": "1P", "0e999": "1P", "1E-2000000000": "0", "-1e999": "1P",

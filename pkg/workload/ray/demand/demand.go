@@ -48,8 +48,8 @@ func (s *State) Size() (n int) {
 type Shape struct {
 	snapshot.Resources
 
-	Accelerator string     // required GPU model in Ray's spelling ("A10G"); "" for any
-	Custom      []Custom   // by name
+	Accelerator string     // Accelerator is the required GPU model as Ray spells it, such as "A10G". It is empty if any model will do.
+	Custom      []Custom   // They are sorted by name.
 	Selector    []Selector // All of them must match.
 
 	// Fallbacks are the selectors of Ray's fallback_strategy, in the order in which they replace one that no node can match.

@@ -2,7 +2,7 @@ package demand
 
 import "slices"
 
-// withFallbacks returns the state in which all work has the first of its selectors that some node could match.
+// withFallbacks returns a state in which each request uses the first of its selectors that some node could match.
 func (s *State) withFallbacks(groups []Group) *State {
 	var empty *simulation // Most work has no fallbacks, and needs no simulation.
 	choose := func(shape Shape) Shape {

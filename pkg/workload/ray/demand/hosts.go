@@ -80,7 +80,8 @@ func (h host) fits(s Shape) bool {
 	})
 }
 
-// mayHave reports whether a host could turn out to have any value of a label, because Ray sets it when the node starts.
+// mayHave reports whether a host might have any value for a label, because Ray sets that label only when the node
+// starts.
 func (h host) mayHave(label string) bool {
 	if !h.unobserved || h.labels[label] != "" || label == nodeIDLabel {
 		return false

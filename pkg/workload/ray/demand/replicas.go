@@ -35,17 +35,15 @@ type GroupSize struct {
 	Requested []string
 }
 
-// DesiredReplicas returns the replicas that each group needs to run all demand, never less than it has, and the demand
-// that would still be unmet. Placement groups come first, each as a whole, then tasks and actors, the hardest first,
-// then what the minimum needs beyond that. Free resources, also those of pending replicas, are used before a group
-// grows. Groups grow in the order given.
+// DesiredReplicas returns the replicas that each group needs to run all demand, and the demand that would still be
+// unmet. The result for a group is never less than its current replicas.
 //
-// Placement groups are placed first, each as a whole. Tasks and actors follow, starting with the largest, and then whatever the minimum
-// needs beyond that. Free resources are used before a group grows, including the resources of pending replicas. Groups grow in the
-// given order.
+// Placement groups are placed first, each as a whole. Tasks and actors follow, starting with the ones that are hardest
+// to place, and then whatever the minimum needs beyond that. Free resources are used before a group grows, including
+// the resources of pending replicas. Groups grow in the given order.
 //
-// The number of fit checks is limited, because a head may report any amount of demand. Demand that is not reached counts as unmet until
-// the head's next answer.
+// The number of fit checks is limited, because a head may report any amount of demand. Demand that is not reached
+// counts as unmet until the head's next answer.
 func DesiredReplicas(s *State, groups []Group) (map[string]GroupSize, []Unmet) {
 	s = s.withFallbacks(groups)
 	p := newSimulation(s, groups)

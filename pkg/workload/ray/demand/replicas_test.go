@@ -131,7 +131,6 @@ func replicas(desired map[string]GroupSize) map[string]int {
 	return out
 }
 
-// The replicas for a placement group are a batch, because it needs all of them. Those for tasks are not.
 func TestBacklogOfRequestedResources(t *testing.T) {
 	groups := []Group{{Name: "small", Host: shape(1, 4), Max: 4}}
 	for gpus, fits := range map[int64]bool{1: true, 2: false} {
@@ -142,6 +141,7 @@ func TestBacklogOfRequestedResources(t *testing.T) {
 	}
 }
 
+// The replicas for a placement group form a batch, because the group needs all of them. Replicas for tasks do not.
 func TestBatches(t *testing.T) {
 	s := &State{
 		Gangs: []Gang{
@@ -168,7 +168,7 @@ func TestCustomResources(t *testing.T) {
 	}
 }
 
-// Users control what a head reports. It must not delay a decision.
+// Users control what a head reports, so even a huge report must not delay a decision.
 func TestMaxFitChecks(t *testing.T) {
 	huge := &State{Requests: []Request{{shape(0, 1), 1 << 60}}, Gangs: []Gang{{Bundles: bundles(100_000, shape(1, 0))}}}
 	for n := range 5000 {
@@ -195,7 +195,7 @@ func TestManyTasks(t *testing.T) {
 	got, unmet := DesiredReplicas(&State{
 		Requests: []Request{{Shape{Resources: snapshot.Resources{MilliCPU: 1000, Memory: 3}}, 7}},
 	}, []Group{{Name: "w", Host: host, Max: 9}})
-	if got["w"].Replicas != 3 || len(unmet) > 0 { // memory for three on each
+	if got["w"].Replicas != 3 || len(unmet) > 0 { // Each node has enough memory for three requests.
 		t.Errorf("got %v, unmet %+v", got, unmet)
 	}
 }

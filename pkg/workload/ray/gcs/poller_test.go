@@ -228,7 +228,7 @@ func TestDrain(t *testing.T) {
 		reason Reason
 		busy   func() bool
 		want   bool
-		after  demand.Status // "" if the node has ended
+		after  demand.Status // after is empty if the node has exited.
 	}{
 		"idle":                 {IdleTermination, free, true, ""},
 		"idle and busy again":  {IdleTermination, busy, false, demand.Idle},

@@ -164,7 +164,7 @@ func TestShapes(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			// Requests with the same shape are added.
+			// Requests with the same shape are added up.
 			row := &autoscalerpb.ResourceRequestByCount{Request: bundle(c.in), Count: 1}
 			got := Read(&autoscalerpb.GetClusterStatusReply{ClusterResourceState: &autoscalerpb.ClusterResourceState{
 				PendingResourceRequests: []*autoscalerpb.ResourceRequestByCount{
@@ -216,7 +216,7 @@ func TestNodeStatus(t *testing.T) {
 	}
 }
 
-// FuzzRead checks that any response is refused, or can be read.
+// FuzzRead checks that every response is either refused or readable.
 func FuzzRead(f *testing.F) {
 	files, err := filepath.Glob("testdata/*/*.binpb")
 	if err != nil || len(files) == 0 {
