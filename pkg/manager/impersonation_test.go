@@ -27,7 +27,7 @@ func TestImpersonation(t *testing.T) {
 	}
 	for _, c := range []struct {
 		header http.Header
-		want   string // "": refused
+		want   string // want is empty if the request is refused.
 	}{
 		{http.Header{}, "lead"},
 		{http.Header{"Impersonate-User": {"alice"}}, "alice"},

@@ -1,5 +1,6 @@
-// Package manager is the running process. It connects the informers, the cache, the scheduling loop, the executor, the
-// webhook and the web page, and runs them under leader election. An observer is the same process without the parts that act.
+// Package manager assembles the capmgr process. It connects the informers, the cache, the scheduling loop, the
+// executor, the webhook and the web page, and runs them under leader election. An observer is the same process without
+// the parts that change the cluster.
 package manager
 
 import (

@@ -48,7 +48,7 @@ func TestReportPanics(t *testing.T) {
 	}
 }
 
-// An informer syncs and delivers all other objects, although its transformation and its handler panic for one.
+// An informer must still sync and deliver all other objects if its transformation and its handler panic for one object.
 func TestPanicInInformer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		kube := fake.NewClientset(

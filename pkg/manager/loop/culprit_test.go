@@ -54,8 +54,8 @@ func clusterOfPods(names ...string) *snapshot.Snapshot {
 	return s
 }
 
-// withFaultyWorkers turns a gang into a running RayCluster with a worker group that the decision cannot read. It
-// notices that only at its end, when all other gangs have been tried.
+// withFaultyWorkers turns a gang into a running RayCluster with a worker group that the decision cannot read. The
+// decision reaches that group only at its end, after it has tried all other gangs.
 func withFaultyWorkers(g *snapshot.Gang, n *snapshot.Node) {
 	g.Members[0].Node, n.Pods = n.Name, g.Members
 	g.Ray = snapshot.RayWorkload{Cluster: g.Ref(), ReplicasOwner: snapshot.ReplicasOwnerRay}

@@ -99,7 +99,8 @@ func (c *cycleTest) cycle(t *testing.T) {
 	c.now = c.now.Add(time.Second)
 }
 
-// The status of a queue is written once a second at most. A change within that second must not wait for other events.
+// The status of a queue is written at most once a second. A change within that second must be written later even if no
+// other event arrives.
 func TestQueueStatusThatWasPutOff(t *testing.T) {
 	written := 0
 	c := newCycleTest(t, interceptor.Funcs{
@@ -124,8 +125,9 @@ func TestQueueStatusThatWasPutOff(t *testing.T) {
 	}
 }
 
-// TestOneRefusedWrite: an admission policy forbids to resume a RayJob. It is tried less and less often, its status says
-// why it does not start, and the holder of a GPU that no pod shares any more is deleted meanwhile.
+// In TestOneRefusedWrite, an admission policy forbids resuming a RayJob. capmgr must retry less and less often, and say
+// in the status why the job does not start. Other work must continue in the meantime, such as deleting the holder of a
+// GPU that no pod shares any more.
 func TestOneRefusedWrite(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	one := corev1.ResourceList{
@@ -175,7 +177,8 @@ func TestOneRefusedWrite(t *testing.T) {
 	if err != nil || len(pods.Items) > 0 {
 		t.Errorf("the unused holder exists after %d cycles (error %v)", cycles, err)
 	}
-	// Both are tried at once and after 15 s. The status has changed then, which is written a cycle later.
+	// Both patches are tried immediately and again after 15 s. That changes the status, which is written one cycle
+	// later.
 	diff := cmp.Diff(map[string]int{string(types.JSONPatchType): 2, string(types.MergePatchType): 2}, patches)
 	if diff != "" {
 		t.Errorf("patches that resume the RayJob and that write its status, in %d s (-want +got):\n%s", cycles, diff)
@@ -195,7 +198,7 @@ func (e policyError) Error() string { return string(e) }
 
 const errNotOnFriday = policyError("no changes on Friday")
 
-// TestTaintWithoutReport: a node has the taint for unhealthy GPUs, and no agent has reported any.
+// In TestTaintWithoutReport, a node has the taint for unhealthy GPUs although no agent has reported any.
 func TestTaintWithoutReport(t *testing.T) {
 	c := newCycleTest(t, interceptor.Funcs{})
 	c.Cache.Pods().OnAdd(&corev1.Pod{

@@ -15,7 +15,7 @@ import (
 // panickingFit panics for the pods of one gang.
 type panickingFit struct {
 	gang snapshot.GangID
-	node string // also panics for this node, while pods may be placed there
+	node string // The check also panics for this node, as long as pods may be placed on it.
 }
 
 func (f panickingFit) Begin(s *snapshot.Snapshot) {
@@ -34,7 +34,8 @@ func (f panickingFit) Fits(p *snapshot.Pod, _ *snapshot.Node, _ []snapshot.Plann
 
 func (panickingFit) FitsClass(*snapshot.Pod, *snapshot.Node) string { return "" }
 
-// TestPanic: if the decision about a gang panics, the others are scheduled, and the gang is tried again later.
+// TestPanic checks that a panic caused by one gang does not keep the other gangs from being scheduled, and that the
+// gang is tried again later.
 func TestPanic(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	request := snapshot.Resources{MilliGPU: 1000}
@@ -69,7 +70,7 @@ func TestPanic(t *testing.T) {
 		}
 		return out
 	}
-	for range 2 { // the second decision knows the gang
+	for range 2 { // The second decision already knows which gang is at fault.
 		if got := reasons(); got["good"] != plan.Running || got["bad"] != plan.Misconfigured {
 			t.Errorf("got reasons %v", got)
 		}
@@ -87,8 +88,8 @@ func TestPanic(t *testing.T) {
 	}
 }
 
-// TestPanicAboutNode: a node that a decision cannot deal with gets no pods and is not terminated, and the other one is
-// used.
+// TestPanicAboutNode checks that a node that makes the decision panic gets no pods and is not terminated, while the
+// other node is still used.
 func TestPanicAboutNode(t *testing.T) {
 	now := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 	unlimited := snapshot.ResourceLimit{

@@ -38,7 +38,7 @@ func TestOneDeviceOnePod(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	api := &kubefake.Clientset{} // without managed fields, which take most of the time
+	api := &kubefake.Clientset{} // This client does not track managed fields, which would take most of the time.
 	api.AddReactor("*", "*",
 		ktesting.ObjectReaction(ktesting.NewObjectTracker(clientscheme.Scheme, clientscheme.Codecs.UniversalDecoder())))
 	for run := range 100 {

@@ -56,8 +56,8 @@ func TestEstimate(t *testing.T) {
 	}
 }
 
-// TestEstimatorShare: whatever a step of the simulation costs, it is followed by a pause of nine times as long, and the
-// simulation ends after some seconds of work.
+// TestEstimatorShare checks that each step of the simulation is followed by a pause nine times as long as the step, and
+// that the simulation ends after a few seconds of work.
 func TestEstimatorShare(t *testing.T) {
 	e := newEstimator(t, 40)
 	synctest.Test(t, func(t *testing.T) {
@@ -84,7 +84,7 @@ func TestEstimatorShare(t *testing.T) {
 	})
 }
 
-// TestStableEstimates: a status is written again only if its start time differs noticeably.
+// TestStableEstimates checks that a status is rewritten only if its start time changes noticeably.
 func TestStableEstimates(t *testing.T) {
 	now := time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
 	in := func(d time.Duration, after string) map[snapshot.GangID]snapshot.StartEstimate {

@@ -14,7 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A new leader must not take the budgets for unspent while its Recorder is still starting. Here the Recorder never starts.
+// A new leader must not assume that the budgets are unspent while its Recorder is still starting. In this test, the
+// Recorder never starts.
 func TestFirstDecisionKnowsPastUsage(t *testing.T) {
 	c, store := newCycleTest(t, interceptor.Funcs{}), ledger.MemoryStore{}
 	empty, writer, err := ledger.Open(t.Context(), store)

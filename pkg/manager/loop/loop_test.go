@@ -29,7 +29,7 @@ func TestHealthy(t *testing.T) {
 	}
 }
 
-// The work budget is an input of one decision. Other readers of the cache share its snapshot.
+// The work budget belongs to one decision. It must not be written to the cached snapshot, which other readers share.
 func TestCycleDoesNotChangeSnapshot(t *testing.T) {
 	c := newCycleTest(t, interceptor.Funcs{})
 	c.CycleTimeout = time.Second
@@ -44,7 +44,8 @@ func TestCycleDoesNotChangeSnapshot(t *testing.T) {
 	}
 }
 
-// Not all that the executor does for a plan belongs to a step. A panic there fails the cycle, which is then repeated.
+// Some of the executor's work for a plan happens outside of any step. A panic there fails the cycle, which is then
+// repeated.
 func TestPanicInExecution(t *testing.T) {
 	c := newCycleTest(t, interceptor.Funcs{})
 	c.changeExecutor(func(config *execute.Config) { config.Now = func() time.Time { panic("broken") } })

@@ -28,7 +28,7 @@ import (
 type placement struct {
 	*testing.T
 	cache   *state.Cache
-	objects []runtime.Object // of the fit check
+	objects []runtime.Object // objects are visible to the fit check.
 	now     time.Time
 }
 
@@ -92,7 +92,8 @@ func (c *placement) allocated(device, pod string, adminAccess bool) {
 		{driver: gpu.nvidia.com, pool: %[2]s, device: %[2]s, adminAccess: %t}]}}}`, pod, device, adminAccess)), true)
 }
 
-// expect decides, and compares the evictions, the binds with their devices, and the reasons of waiting gangs.
+// expect makes a decision, and compares its evictions, its binds with their devices, and the reasons of waiting gangs
+// with want.
 func (c *placement) expect(want string) *plan.Plan {
 	c.Helper()
 	checker, err := fit.NewStatic(c.objects)

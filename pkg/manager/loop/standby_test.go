@@ -47,7 +47,7 @@ func addRayCluster(cache *state.Cache, name string) {
 	}, false)
 }
 
-// The first decision of a new leader knows every Ray head, also those that appeared while it was a standby.
+// The first decision of a new leader must know every Ray head, including heads that appeared while it was a standby.
 func TestFirstDecisionKnowsRayHeads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		head := fakegcs.Start()
@@ -85,7 +85,7 @@ func TestFirstDecisionKnowsRayHeads(t *testing.T) {
 		draining.Name, draining.Spec.Taints = "draining", []corev1.Taint{{Key: v1alpha1.DrainingTaint}}
 		c.Cache.Nodes().OnAdd(draining, false)
 		c.kube.PrependReactor("get", "nodes", func(clienttesting.Action) (bool, runtime.Object, error) {
-			head.Die(true) // No new answer makes up for a status that was dropped.
+			head.Die(true) // The head stops answering, so that a new answer cannot hide a status that was dropped.
 			time.Sleep(2 * time.Second)
 			return false, nil, nil
 		})

@@ -29,10 +29,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/clock"
 )
 
-// TestCrashWhileVolumesAreBound runs a gang of two pods: one gets a new volume, and one an existing volume of node m.
-// The manager crashes at each of its writes, before it or after it. The next one must finish the work.
+// TestCrashWhileVolumesAreBound runs a gang of two pods. One pod gets a new volume, and the other gets an existing
+// volume on node m. The manager crashes just before or just after each of its writes, and the next manager must finish
+// the work.
 func TestCrashWhileVolumesAreBound(t *testing.T) {
-	const writes = 4 // the claim and the volume, and then both pods
+	const writes = 4 // The manager writes the claim, the volume, and then both pods.
 	for at := range writes + 1 {
 		for _, applied := range []bool{false, true} {
 			t.Run(fmt.Sprintf("write %d, applied %t", at, applied), func(t *testing.T) {
@@ -51,8 +52,8 @@ func TestCrashWhileVolumesAreBound(t *testing.T) {
 	}
 }
 
-// TestSelectedNodeOfCrashedManager: the annotation that a manager has left on a claim does not keep the pod from
-// running elsewhere.
+// TestSelectedNodeOfCrashedManager checks that the annotation that a crashed manager left on a claim does not keep the
+// pod from running on another node.
 func TestSelectedNodeOfCrashedManager(t *testing.T) {
 	for name, node := range map[string]string{"the node is full": "full", "the node no longer exists": "gone"} {
 		t.Run(name, func(t *testing.T) {
@@ -72,8 +73,8 @@ type volumeWorld struct {
 
 	mu           sync.Mutex
 	version      int
-	writes       int // by managers
-	crashAt      int // write at which the manager crashes; 0: never
+	writes       int // writes counts the writes of all managers.
+	crashAt      int // crashAt is the number of the write at which the manager crashes, or 0 for never.
 	crashApplied bool
 	crash        context.CancelFunc
 }
@@ -132,7 +133,7 @@ func newVolumeWorld(t *testing.T) *volumeWorld {
 	return w
 }
 
-// newVolume returns a volume that one node can use; any if it is "".
+// newVolume returns a volume that only the given node can use. If node is empty, any node can use it.
 func newVolume(name, class, node string) *corev1.PersistentVolume {
 	v := &corev1.PersistentVolume{
 		ObjectMeta: metav1.ObjectMeta{Name: name, ResourceVersion: "1"}, Spec: corev1.PersistentVolumeSpec{
@@ -151,7 +152,7 @@ func newVolume(name, class, node string) *corev1.PersistentVolume {
 	return v
 }
 
-// write answers a write of a manager, which crashes at one of them.
+// write handles a write request from a manager, and simulates a crash at the write crashAt.
 func (w *volumeWorld) write(action ktesting.Action) (bool, runtime.Object, error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -218,7 +219,7 @@ func (w *volumeWorld) claim(t *testing.T, name string) *corev1.PersistentVolumeC
 	return claim.DeepCopy()
 }
 
-// runUntilBound runs managers one after the other, and the controllers, until both pods are bound.
+// runUntilBound runs the controllers and one manager after another until both pods are bound.
 func (w *volumeWorld) runUntilBound(t *testing.T) {
 	t.Helper()
 	var stop context.CancelFunc
@@ -250,7 +251,7 @@ func (w *volumeWorld) runUntilBound(t *testing.T) {
 	}
 }
 
-// provision does what external-provisioner does for the claim of the class new.
+// provision does what external-provisioner would do for the claim with the storage class "new".
 func (w *volumeWorld) provision(t *testing.T) {
 	t.Helper()
 	claim := w.claim(t, "new")
@@ -259,7 +260,7 @@ func (w *volumeWorld) provision(t *testing.T) {
 		return
 	}
 	if _, err := w.CoreV1().Nodes().Get(t.Context(), node, metav1.GetOptions{}); err != nil {
-		delete(claim.Annotations, volume.AnnSelectedNode) // the scheduler chooses another one
+		delete(claim.Annotations, volume.AnnSelectedNode) // This makes the scheduler choose another node.
 		w.update(t, "persistentvolumeclaims", claim)
 		return
 	}

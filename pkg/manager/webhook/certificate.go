@@ -26,7 +26,7 @@ import (
 
 const (
 	// SecretName is the name of the Secret that holds the serving certificate.
-	SecretName = "capmgr-webhook" //nolint:gosec // the name of one
+	SecretName = "capmgr-webhook" //nolint:gosec // This is the name of a Secret, not its content.
 	// ConfigurationName is the name of the MutatingWebhookConfiguration.
 	ConfigurationName = "capmgr"
 

@@ -15,7 +15,7 @@ func TestSharedGPUs(t *testing.T) {
 	const tolerations = `"tolerations":[{"key":"nvidia.com/gpu","operator":"Exists"}]`
 	for name, tt := range map[string]struct {
 		runtimeClass, pod string
-		want              string // "": unchanged
+		want              string // want is empty if the pod stays unchanged.
 		denied            string
 	}{
 		"a pod": {

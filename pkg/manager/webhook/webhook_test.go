@@ -92,7 +92,7 @@ func TestSetSchedulerOfPods(t *testing.T) {
 	cases := map[string]struct {
 		labels map[string]string
 		pod    string
-		want   string // "": unchanged
+		want   string // want is empty if the object stays unchanged.
 	}{
 		"pod of a RayCluster":               {queued, plain, assigned},
 		"old queue label on the RayCluster": {map[string]string{v1alpha1.LegacyQueueLabel: "team-a"}, plain, assigned},
@@ -234,8 +234,8 @@ func TestSuspendRayJobs(t *testing.T) {
 	}
 }
 
-// A user could keep a processor busy for ever with each such request, because Kubernetes' library does not end decoding
-// the quantity.
+// The Kubernetes library never finishes decoding such a quantity, so a user could keep a processor busy forever with
+// each request.
 func TestAbsurdQuantityInRayJob(t *testing.T) {
 	h := &JobSuspender{StartsSuspended: func(string, map[string]string) bool { return true }, DefaultQueue: "default"}
 	const job = `{"metadata":{},"spec":{"shutdownAfterJobFinishes":true,"rayClusterSpec":{"headGroupSpec":{"template":{"spec":{"containers":[
