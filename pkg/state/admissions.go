@@ -51,7 +51,8 @@ func RightsOf(g *snapshot.Gang) string {
 	return fmt.Sprintf("%s,%d,preemptible", g.Queue, g.Priority)
 }
 
-// whenBound returns the gang with the queue and priority that applied when its first running pod was bound, or nil if they are unknown.
+// whenBound returns a version of the gang with the queue and priority that applied when its first running pod was
+// bound. It returns nil if they are unknown.
 func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {

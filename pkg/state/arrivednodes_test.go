@@ -221,7 +221,7 @@ func TestExternalNodesOfFailedRequest(t *testing.T) {
 	}
 }
 
-// Annotations that capmgr adds keep other autoscalers from removing a node, and not capmgr.
+// The annotations that capmgr adds keep other autoscalers from removing a node, but they do not restrict capmgr itself.
 func TestOwnScaleDownAnnotations(t *testing.T) {
 	c := newExternalCache()
 	annotated := func(annotations map[string]string) func(*corev1.Node) {
@@ -264,7 +264,7 @@ func TestLaunchFailureOfExternalGroup(t *testing.T) {
 	}
 }
 
-// externalObjects is what the API server stores of an external group.
+// externalObjects holds the objects that the API server stores for an external node group.
 type externalObjects struct {
 	now      time.Time
 	requests map[string]*v1alpha1.CapacityRequest
@@ -284,7 +284,8 @@ func (o *externalObjects) newCache() *state.Cache {
 	return c
 }
 
-// assigned returns the open request of each node. No node may have two, and no request more nodes than it requested.
+// assigned returns the open request of each node. It checks that no node belongs to two requests, and that no request
+// has more nodes than it asked for.
 func (o *externalObjects) assigned(t *rapid.T, c *state.Cache) map[string]string {
 	c.Advance(o.now)
 	assigned := map[string]string{}
@@ -384,7 +385,7 @@ func TestExternalAssignmentAfterRestart(t *testing.T) {
 	})
 }
 
-// The limit on new nodes per hour is for nodes that exist, not for requested ones.
+// The limit on new nodes per hour counts the nodes that exist, not the nodes that were requested.
 func TestRecentExternalPurchases(t *testing.T) {
 	cases := map[string]struct {
 		change []func(*v1alpha1.CapacityRequest)

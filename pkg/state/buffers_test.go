@@ -29,8 +29,8 @@ func TestCapacityBuffers(t *testing.T) {
 	const strategy = "provisioningStrategy: capmgr.io/active-capacity, "
 	for name, test := range map[string]struct {
 		spec    string
-		pods    int    // -1: it is ignored
-		invalid string // a part of the message
+		pods    int    // pods is -1 if the buffer is ignored.
+		invalid string // invalid is a part of the expected message.
 	}{
 		"replicas": {strategy + "podTemplateRef: {name: worker}, replicas: 3", 3, ""},
 		"limits": {

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// As in KAI Scheduler, the annotation of a pod counts unless its owner has one.
+// As in KAI Scheduler, a pod's annotation applies unless its owner has the same annotation.
 func TestStalenessOnPods(t *testing.T) {
 	for name, tc := range map[string]struct {
 		owner string

@@ -9,19 +9,21 @@ import (
 )
 
 const (
-	// preemptionsToldFor is how long the statuses of both sides mention a preemption.
+	// preemptionsToldFor is how long the statuses of the preemptor and its victims mention a preemption.
 	preemptionsToldFor = time.Hour
-	// maxSavedDisplacements bounds the size of the ConfigMap. After a restart, the other gangs no longer mention theirs.
+	// maxSavedDisplacements limits the size of the ConfigMap. After a restart, the gangs beyond this number no longer
+	// mention their preemptions.
 	maxSavedDisplacements = 200
 )
 
-// preemptionDetails has the parts of a snapshot.RecentPreemption that are too large to save. The next leader gets only their numbers.
+// preemptionDetails holds the parts of a snapshot.RecentPreemption that are too large to save. The next leader gets
+// only their counts.
 type preemptionDetails struct {
 	others map[snapshot.ObjectRef]bool
 	pods   map[string]bool // These are the UIDs of the pods that a victim was asked to give up.
 }
 
-// addDisplacements makes both sides remember the preemptions of a decision.
+// addDisplacements records each preemption of a decision with both the preemptor and the victim.
 func (all *gangRecords) addDisplacements(displacements []snapshot.Displacement) {
 	for _, d := range displacements {
 		all.update(d.Beneficiary.GangID(), func(r *gangRecord) { r.preempted.add(&r.saved.Preempted, d.Victim, d.At) })
@@ -34,7 +36,7 @@ func (all *gangRecords) addDisplacements(displacements []snapshot.Displacement) 
 	}
 }
 
-// add adds a gang to the other side of a preemption. It starts a new preemption if the last one is over.
+// add records another gang that takes part in a preemption. If the last preemption is over, it starts a new one.
 func (d *preemptionDetails) add(p *snapshot.RecentPreemption, other snapshot.ObjectRef, at time.Time) {
 	if d.others == nil || at.Sub(p.At) > preemptionWindow {
 		*d = preemptionDetails{others: map[snapshot.ObjectRef]bool{}, pods: map[string]bool{}}
@@ -64,7 +66,8 @@ func (r *gangRecord) setRecentPreemptions(g *snapshot.Gang, isBefore func(time.T
 	g.LostPods, g.Preempted = r.saved.LostPods, r.saved.Preempted
 }
 
-// dropOldDisplacements removes the recent preemptions from all but the maxSavedDisplacements gangs with the latest ones.
+// dropOldDisplacements keeps the recent preemptions of only the maxSavedDisplacements gangs that were most recently
+// involved in one.
 func dropOldDisplacements(saved map[string]SavedGang) {
 	var ids []string
 	for id, g := range saved {

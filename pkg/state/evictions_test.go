@@ -97,7 +97,7 @@ func TestPreemptionOfBoundGang(t *testing.T) {
 	}
 }
 
-// A gang that was stopped for another one says for whom until it runs again.
+// A gang that was preempted names its preemptor until it runs again.
 func TestPreemptedFor(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreempted(gang, snapshot.ObjectRef{Kind: "Job", Namespace: "ml", Name: "urgent"}, noon)
@@ -113,7 +113,7 @@ func TestPreemptedFor(t *testing.T) {
 	}
 }
 
-// A new leader reads from the status of a gang for whom it was stopped.
+// A new leader recovers the preemptor of a gang from the gang's status.
 func TestPreemptedForAfterRestart(t *testing.T) {
 	written := plan.Status{Reason: plan.NoNodeFits, PreemptedFor: message.Plain("job/ml/urgent")}
 	for text, want := range map[string]string{
@@ -137,11 +137,11 @@ func TestPreemptedForAfterRestart(t *testing.T) {
 	}
 }
 
-// Preemptions that did not help are remembered for an hour, also by the next leader.
+// Preemptions that did not help are remembered for an hour, even across a change of leader.
 func TestPreemptionsWithoutEffect(t *testing.T) {
 	c, gang := newPreemptor()
 	c.RecordPreemption(gang, noon)
-	c.RecordPreemption(gang, noon.Add(10*time.Second)) // by the same decision
+	c.RecordPreemption(gang, noon.Add(10*time.Second)) // This eviction comes from the same decision.
 	c.Advance(noon.Add(5 * time.Minute))
 	if c.Snapshot().Gangs[0].Preemptions != 1 {
 		t.Error("two evictions of one decision do not count as one preemption")

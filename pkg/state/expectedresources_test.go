@@ -8,7 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// What an earlier node offered survives a new version of the launch template, unless that says otherwise.
+// The resources that an earlier node offered are still expected after a new version of the launch template, unless the
+// new version contradicts them.
 func TestResourcesAfterNewLaunchVersion(t *testing.T) {
 	for name, tc := range map[string]struct {
 		instanceType string

@@ -29,8 +29,8 @@ func (anyNodeFits) Fits(*snapshot.Pod, *snapshot.Node, []snapshot.PlannedChange,
 }
 func (anyNodeFits) FitsClass(*snapshot.Pod, *snapshot.Node) string { return "" }
 
-// FuzzUserInput has whatever users can write into labels, annotations, quantities and queues. Every gang must get a
-// status.
+// FuzzUserInput tries arbitrary values in the labels, annotations, quantities and queues that users can write. Every
+// gang must get a status.
 func FuzzUserInput(f *testing.F) {
 	f.Add("team-a", "", "train", "w=1", "60s", "1", 1.0, -1.0, 1.0, int32(2), int32(1))
 	f.Add("team-a", "team-a", "nonsense", "w", "-1s", "0.5", -2.0, 1e300, -1.0, int32(-4), int32(9))

@@ -24,7 +24,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// texts are the strings in random objects, besides random ones.
+// texts are meaningful strings that random objects use in addition to random strings.
 var texts = []string{
 	"", "a", "w", "ml", "team-a", "capmgr", "gpu", "w=1", "w=9999999999", "60s",
 	"-1", "100000h", "1e300", "true", "{}", "inference", "=,=", "zone",
@@ -32,7 +32,7 @@ var texts = []string{
 	"Exists", "Gt", "DoNotSchedule", "RayCluster", "Running", "Failed", "0.5", "2",
 }
 
-// annotated are the labels and annotations that capmgr reads.
+// annotated lists the labels and annotations that capmgr reads.
 var annotated = []string{
 	v1alpha1.QueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.PreemptibilityLabel,
 	v1alpha1.MinReplicasAnnotation, v1alpha1.StalenessGraceAnnotation,
@@ -42,7 +42,7 @@ var annotated = []string{
 	v1alpha1.GPUGroupsAnnotation, v1alpha1.VisibleGPUsAnnotation,
 }
 
-// newFiller returns a source of random objects that follows from data.
+// newFiller returns a generator of random objects that is seeded with data.
 func newFiller(data []byte) *randfill.Filler {
 	text := func(c randfill.Continue) string {
 		if c.Intn(8) == 0 {
@@ -73,8 +73,8 @@ func newFiller(data []byte) *randfill.Filler {
 	)
 }
 
-// FuzzObjects has whole objects as tenants can write them. None may stop the decision, and every gang must get a
-// status.
+// FuzzObjects tries whole objects, as tenants could write them. No object may stop the decision, and every gang must
+// get a status.
 func FuzzObjects(f *testing.F) {
 	checker, err := fit.New(informers.NewSharedInformerFactory(fake.NewClientset(), 0))
 	if err != nil {

@@ -124,7 +124,7 @@ func TestMinimumWhileBinding(t *testing.T) {
 func TestWasComplete(t *testing.T) {
 	pending := func(p *corev1.Pod) { p.Spec.NodeName, p.Status = "", corev1.PodStatus{} }
 	for name, test := range map[string]struct {
-		change func(p *corev1.Pod) // of the second of two workers; nil: it does not exist
+		change func(p *corev1.Pod) // change modifies the second of two workers. If it is nil, that worker does not exist.
 		want   bool
 	}{
 		"its bind was not finished": {pending, false},
@@ -167,7 +167,7 @@ func TestWasComplete(t *testing.T) {
 	}
 }
 
-// The grace period of a gang starts when the pod that it has lost is gone, or should be.
+// The grace period of a gang starts when the pod that it lost is gone, or was due to be gone.
 func TestMinimumWhileTerminating(t *testing.T) {
 	w := newTestCluster(t)
 	rc := w.cluster("rc", nil, "", func(rc *rayv1.RayCluster) { rc.Spec = clusterSpec(1) })

@@ -31,7 +31,8 @@ func TestSavedGangFormat(t *testing.T) {
 	}
 }
 
-// A finishing gang that is not saved would be evicted for being below its minimum. A lost wait costs much less.
+// A finishing gang that is not saved would be evicted for being below its minimum. Forgetting how long a gang has
+// waited does much less harm.
 func TestFinishingGangsAreSavedFirst(t *testing.T) {
 	gangs := map[string]SavedGang{"z": {Finishing: true}}
 	for k := range maxSavedGangs {

@@ -112,7 +112,7 @@ func TestUnusedGPUs(t *testing.T) {
 	expect("when the agent is removed", noon.Add(4*time.Hour), time.Time{})
 }
 
-// autoRepair evicts all work of a node, so it must be certain that no program is the cause.
+// autoRepair evicts all pods from a node, so it must act only when no program can have caused the problem.
 func TestRepairsByRecovery(t *testing.T) {
 	for recovery, want := range map[v1alpha1.GPURecovery]bool{
 		"": true, "Reset": true, "Reboot": true, "Replace": true, "Drain": false, "Investigate": false,

@@ -18,7 +18,8 @@ var noon = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 // ago returns a time before noon.
 func ago(d time.Duration) time.Time { return noon.Add(-d) }
 
-// newConfig has two node groups of the same instance type and zone, and one in another zone. All queues may buy nodes.
+// newConfig returns a configuration with two node groups of the same instance type and zone, and one in another zone.
+// All queues may buy nodes.
 func newConfig() *v1alpha1.Config {
 	maxNodes := int32(16)
 	c := &v1alpha1.Config{Defaults: v1alpha1.QueueDefaults{Scaling: &v1alpha1.Scaling{}}}
@@ -30,7 +31,7 @@ func newConfig() *v1alpha1.Config {
 	return c
 }
 
-// newCache has the node groups of newConfig, without instances.
+// newCache returns a cache with the node groups of newConfig, without instances.
 func newCache() *state.Cache {
 	c := state.New(newConfig())
 	c.SetGroups([]cloud.NodeGroup{
@@ -47,7 +48,8 @@ func group(name, zone string, instances ...cloud.Instance) cloud.NodeGroup {
 	}
 }
 
-// instance is in service since a minute before noon. Its tag names a CapacityRequest, or is "".
+// instance returns an instance that has been in service since a minute before noon. tag names its CapacityRequest, and
+// may be empty.
 func instance(id, tag string) cloud.Instance {
 	return cloud.Instance{
 		ID: id, ProviderID: "aws:///us-east-1a/" + id, InService: true,

@@ -16,8 +16,8 @@ type history struct {
 	memories
 }
 
-// memories holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new field is discarded then
-// without any further code.
+// historyData holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new
+// field is discarded then without any further code.
 type memories struct {
 	records      *gangRecords
 	relocations  relocations

@@ -26,8 +26,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
-// TestIncrementalSnapshot compares, after random events, the snapshot of what has changed with one that converts
-// everything again. Neither may change an earlier snapshot.
+// TestIncrementalSnapshot applies random events, and compares the incremental snapshot with one that converts
+// everything again. Neither of them may modify an earlier snapshot.
 func TestIncrementalSnapshot(t *testing.T) {
 	for seed := range uint64(25) {
 		e := newEvents(seed)
@@ -71,7 +71,7 @@ func marshal(t *testing.T, s *snapshot.Snapshot) string {
 	return string(text)
 }
 
-// events are random events of a small cluster.
+// events generates random events in a small cluster.
 type events struct {
 	*rand.Rand
 	cache   *Cache
@@ -166,7 +166,7 @@ func (e *events) podEvent() string {
 	return "pod"
 }
 
-// executorEvent is what the executor records before informers deliver it.
+// executorEvent records a change that the executor has made and informers have not delivered yet.
 func (e *events) executorEvent() string {
 	uid := types.UID(e.name("p", 20))
 	switch e.IntN(4) {
@@ -184,7 +184,7 @@ func (e *events) executorEvent() string {
 	return "draining"
 }
 
-// historyEvent records something that no object says. Most of it expires after some time.
+// historyEvent records something that is not stored in any object. Most such records expire after some time.
 func (e *events) historyEvent() string {
 	s := e.cache.Snapshot()
 	if s == nil || len(s.Gangs) == 0 || e.IntN(8) == 0 {
@@ -433,7 +433,7 @@ func (e *events) rayEvent() string {
 	return "heads"
 }
 
-// Changes that concern one node or gang leave the others as they are.
+// A change to one node or gang must leave all other nodes and gangs untouched.
 func TestShareUnchangedObjects(t *testing.T) {
 	e := newEvents(0)
 	c := e.cache
@@ -472,7 +472,7 @@ func TestShareUnchangedObjects(t *testing.T) {
 	for _, step := range []struct {
 		name         string
 		apply        func()
-		gangs, nodes []string // that are converted again
+		gangs, nodes []string // These are expected to be converted again.
 		noChange     bool
 	}{
 		{name: "the cloud lists the same", apply: func() { c.SetGroups([]cloud.NodeGroup{g}) }},

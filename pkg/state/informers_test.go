@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// Incident lost-delete: an object is deleted while the watch is interrupted. The deletion arrives as a tombstone, or as
-// an update to another object of the same name.
+// An object can be deleted while the watch is interrupted. The deletion then arrives as a tombstone, or as an update to
+// a new object with the same name.
 func TestMissedDeletions(t *testing.T) {
 	meta := func(uid string) metav1.ObjectMeta {
 		return metav1.ObjectMeta{

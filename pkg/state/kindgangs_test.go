@@ -98,7 +98,8 @@ func (c *testCluster) run(pods ...*unstructured.Unstructured) {
 	}
 }
 
-// minimums returns the gangs such as "JobSet/train q 50: driver=1[a] workers=0[b* c*]". Pods with * are one replica.
+// minimums describes each gang in a form such as "JobSet/train q 50: driver=1[a] workers=0[b* c*]". Pods that are
+// marked with * form one replica.
 func (c *testCluster) minimums() (gangs []string) {
 	c.Advance(c.now)
 	for _, g := range c.Snapshot().Gangs {
@@ -166,7 +167,7 @@ func TestPyTorchJob(t *testing.T) {
 	}
 }
 
-// Users may label and name objects that capmgr reads, and that the admission policy does not check.
+// Users can label some objects that capmgr reads but the admission policy does not check, and can name them as owners.
 func TestLabelsOfUncheckedOwners(t *testing.T) {
 	for _, kind := range []string{"PodDisruptionBudget.policy", "ResourceClaim.resource.k8s.io"} {
 		c := newWatchingCluster(t)
@@ -349,7 +350,7 @@ func TestKAIPodGroup(t *testing.T) {
 	c.expectMinimums("a pod has succeeded", "PodGroup/g q 100: a=0[a0* a1*] b=1[b1]")
 }
 
-// KAI's pod grouper has annotated all pods. Its PodGroups may be deleted with KAI.
+// KAI's pod grouper has annotated all pods, but its PodGroups may have been deleted together with KAI.
 func TestPodsThatKAIHasGrouped(t *testing.T) {
 	c := newWatchingCluster(t)
 	c.deliver(annotate(thing("Pod", "a", nil, ""), v1alpha1.PodGroupAnnotation, "pg-a-Pod-a"))
@@ -363,8 +364,8 @@ func TestPodsThatKAIHasGrouped(t *testing.T) {
 func TestLabelsOfTopOwner(t *testing.T) {
 	const queue, class = v1alpha1.QueueLabel, v1alpha1.PriorityClassLabel
 	for name, test := range map[string]struct {
-		owners    []string // from the top
-		top, pod  []string // labels
+		owners    []string // owners starts with the top owner.
+		top, pod  []string // These are the labels of the top owner and of the pod.
 		want      string
 		protected bool
 	}{

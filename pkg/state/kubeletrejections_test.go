@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// kubelets are those of nodes a1 and a2 in group g5-a, and of node b1 in no group.
+// kubelets simulates the kubelets of the nodes a1 and a2 in the group g5-a, and of the node b1, which is in no group.
 type kubelets struct {
 	*state.Cache
 	now  time.Time
@@ -69,7 +69,7 @@ func (k *kubelets) reject(nodes ...string) {
 	k.decide(k.now)
 }
 
-// backoffs returns for how long such pods are not bound to each node, and no nodes of g5-a are bought for them.
+// backoffs returns how long such pods are kept off each node, and how long no nodes of g5-a are bought for them.
 func (k *kubelets) backoffs() map[string]time.Duration {
 	s := k.decide(k.now)
 	class, _ := fit.PodClass(k.newPod(""))

@@ -12,15 +12,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// launchFailureReset is how long after a failure the next one counts as the first.
+// launchFailureReset is the time without failures after which the next failure starts a new series.
 const launchFailureReset = 2 * time.Hour
 
-// launchScope is what a launch failure applies to: an instance type in a zone and of a capacity type, a quota, or a
-// node group. Node groups with the same instance type share what is known of it.
+// launchScope identifies what a launch failure applies to. That is either a combination of instance type, zone and
+// capacity type, or a quota, or a node group. Node groups in the same scope share their failures.
 type launchScope struct{ instanceType, zone, capacityType, quota, group string }
 
-// scopeOf returns what a launch failure applies to. A quota applies to every zone, and an invalid launch template or a
-// missing permission to the group.
+// scopeOf returns what a launch failure applies to. An exceeded quota applies to every zone. An invalid launch template
+// or a missing permission applies to the whole node group.
 func scopeOf(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
 	switch {
 	case f.InstanceType == "":
@@ -32,7 +32,8 @@ func scopeOf(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
 	return launchScope{group: group}
 }
 
-// launchScopes returns the scopes that a group is in, in one of its zones; "": in its only one.
+// launchScopes returns the scopes that a node group belongs to in one of its zones. Pass an empty zone for a group that
+// has only one.
 func (c *cloudCache) launchScopes(group, zone string) [3]launchScope {
 	g := c.observed[group]
 	return [3]launchScope{
@@ -42,8 +43,8 @@ func (c *cloudCache) launchScopes(group, zone string) [3]launchScope {
 	}
 }
 
-// findLaunchFailures reads the launch failures from CapacityRequests. Lost nodes and interrupted spot instances are no
-// launch failures.
+// findLaunchFailures reads the launch failures from the CapacityRequests. Lost nodes and interrupted Spot instances do
+// not count as launch failures.
 func (b *groupBuilder) findLaunchFailures() {
 	b.launchFailures = map[launchScope]snapshot.LaunchFailure{}
 	for _, r := range b.requests { // The oldest comes first.

@@ -18,7 +18,7 @@ func TestLaunchBackoff(t *testing.T) {
 		quota        = v1alpha1.ReasonQuotaExceeded
 		rejected     = v1alpha1.ReasonProviderRefused
 	)
-	type backoffs = map[string]time.Duration // by group, from noon on
+	type backoffs = map[string]time.Duration // The key is the node group, and the durations count from noon.
 	cases := map[string]struct {
 		change func(*state.Cache)
 		want   backoffs

@@ -14,7 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// TestExpiredHistoryCostsNothing: a gang that is the same value in two snapshots is not decided again.
+// TestExpiredHistoryCostsNothing checks that a gang keeps its pointer between snapshots once its history has expired.
+// The scheduler does not decide again about such a gang.
 func TestExpiredHistoryCostsNothing(t *testing.T) {
 	c := newTestCluster(t)
 	c.pod("head", c.cluster("train", nil, ""), "RayCluster", "headgroup")
@@ -33,7 +34,7 @@ func TestFormerNodeGroupsAreForgotten(t *testing.T) {
 	c := state.New(&v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "new"}}})
 	c.Restore(state.SavedState{NodeTemplates: map[string]state.ObservedNodeTemplate{"old": {}, "new": {}}})
 	if got := slices.Collect(maps.Keys(c.SavedState(noon).NodeTemplates)); !slices.Equal(got, []string{"new"}) {
-		t.Errorf("the templates of %v are saved, want that of new", got)
+		t.Errorf("the templates of %v are saved, want only the template of new", got)
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// drainTime is how long before the cloud takes back an instance capmgr evicts the pods on it.
+// drainTime is how much earlier capmgr evicts the pods from an instance that the cloud is going to take back.
 const drainTime = 10 * time.Minute
 
 // drainBefore returns when to drain a node that the cloud takes back at the given time. If that time is zero, so is the result.
@@ -38,7 +38,8 @@ func (b *nodeBuilder) setNodeEnd(n *snapshot.Node, m member) {
 	at, err := time.Parse(time.RFC3339, n.Object.Annotations[v1alpha1.MaintenanceAnnotation])
 	if err == nil && (end.IsZero() || at.Before(end)) {
 		end, kind = at, cloud.ScheduledChange
-		// An idle node is replaced at once. Until its maintenance, it would take the place of a node that any gang could use.
+		// An idle node is replaced at once. Otherwise, it would take the place of a node that any gang could use until
+		// its maintenance begins.
 		replace = m.group != "" && !runsWork(n)
 	}
 	n.DrainAt = drainBefore(end)

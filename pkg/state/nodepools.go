@@ -11,15 +11,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// maxNodesOfMarket is maxNodes of the node groups that ExpandNodePools makes. Other limits are meant to apply first.
+// maxNodesOfMarket is the maxNodes of the node groups that ExpandNodePools creates. It is high, so that other limits
+// apply first.
 const maxNodesOfMarket = 1000
 
-// ExpandNodePools returns a copy of a configuration in which each entry for a whole NodePool is replaced by ordinary node groups,
-// one for each market that marketsOf returns for the entry. The entry "gpu" becomes "gpu-g5-xlarge", "gpu-g5-xlarge-spot" and so
-// on, also in the lists of queues.
+// ExpandNodePools returns a copy of a configuration in which each entry for a whole NodePool is replaced by ordinary
+// node groups, one for each market that marketsOf returns for the entry. For example, the entry "gpu" becomes
+// "gpu-g5-xlarge", "gpu-g5-xlarge-spot" and so on. The name is also replaced wherever a queue lists it.
 //
-// A market for which the configuration has a node group of its own is left to that group. An entry without any market stays as
-// it is, and its provider reports the reason.
+// If the configuration already has a node group for a market, no second group is created. An entry without any market
+// stays as it is, and its provider reports the reason.
 func ExpandNodePools(config *v1alpha1.Config, marketsOf func(*v1alpha1.NodeGroup) ([]cloud.Market, error)) (*v1alpha1.Config, error) {
 	out := config.DeepCopy()
 	for _, entry := range config.NodeGroups {
@@ -53,7 +54,7 @@ func StandsFor(entry, g *v1alpha1.NodeGroup) bool {
 	return narrowed.Overlaps(*g)
 }
 
-// byPricePerGPU orders markets as a queue without a list of node groups prefers them.
+// byPricePerGPU sorts markets in the order that a queue prefers if it does not list node groups itself.
 func byPricePerGPU(a, b cloud.Market) int {
 	price := func(m cloud.Market) float64 {
 		listed, _ := catalog.Lookup(m.InstanceType)
@@ -81,14 +82,15 @@ func addGroupFor(config *v1alpha1.Config, entry *v1alpha1.NodeGroup, m cloud.Mar
 	return g.Name
 }
 
-// replaceEntry removes an entry, and lets the queues that name it use some node groups instead.
+// replaceEntry removes an entry from the configuration. In each queue that lists the entry, it inserts the given node
+// groups instead.
 func replaceEntry(config *v1alpha1.Config, entry string, groups []string) {
 	config.NodeGroups = slices.DeleteFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == entry })
 	replace := func(s *v1alpha1.Scaling) {
 		if s == nil || !slices.Contains(s.NodeGroups, entry) {
 			return
 		}
-		// A node group that the queue names itself keeps its rank.
+		// A node group that the queue lists explicitly keeps its position.
 		added := slices.DeleteFunc(slices.Clone(groups), func(name string) bool { return slices.Contains(s.NodeGroups, name) })
 		k := slices.Index(s.NodeGroups, entry)
 		s.NodeGroups = slices.Replace(s.NodeGroups, k, k+1, added...)

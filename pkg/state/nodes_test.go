@@ -34,7 +34,8 @@ func TestIdleTimeAfterShortPod(t *testing.T) {
 	}
 }
 
-// Whether a node has to advertise GPUs follows from its group, which is unknown while the cloud does not answer.
+// The node group determines whether a node has to advertise GPUs, but the group is unknown while the cloud does not
+// respond.
 func TestNodeOfUnlistedInstance(t *testing.T) {
 	c := newCache()
 	c.Advance(ago(time.Hour))
@@ -77,7 +78,7 @@ func TestNodeThatEKSRepairs(t *testing.T) {
 	}
 }
 
-// The images of EKS set this label, and no other one that tells of GPUs.
+// The EKS images set this label, and no other label that indicates GPUs.
 func TestNodeOutsideGroupsWaitsForGPUs(t *testing.T) {
 	c, n := newCache(), node("a")
 	n.Labels = map[string]string{"nvidia.com/gpu.present": "true"}

@@ -49,7 +49,7 @@ func newCacheAfterNode(ready bool) *state.Cache {
 }
 
 func TestObservedNodeTemplate(t *testing.T) {
-	// nextLeader returns the cache of the next leader, for which the group has a launch version.
+	// nextLeader returns the cache of the next leader, which sees the group with the given launch version.
 	nextLeader := func(launchVersion string) *state.Cache {
 		next := newCache()
 		next.Restore(saveAndParse(t, newCacheAfterNode(true), noon))

@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// slowCloud answers when respond is closed, with the group as it was when the call began.
+// slowCloud responds once respond is closed. It returns the group as it was when the call began.
 type slowCloud struct {
 	cloud.Provider
 	respond chan struct{}

@@ -9,7 +9,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// TestChangedLabelsOfRayOwners: KubeRay copies labels and annotations to a RayCluster only when it creates it.
+// KubeRay copies labels and annotations to a RayCluster only when it creates the cluster, so later changes must be read
+// from the owners.
 func TestChangedLabelsOfRayOwners(t *testing.T) {
 	change := func(o metav1.Object) {
 		o.SetLabels(map[string]string{v1alpha1.QueueLabel: "new", v1alpha1.PriorityClassLabel: "inference"})

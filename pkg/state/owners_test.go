@@ -92,7 +92,7 @@ func TestLabelsOfDeployment(t *testing.T) {
 		}
 	}
 	cases := map[string]struct {
-		labels   []string // of the Deployment
+		labels   []string // labels are set on the Deployment.
 		pod      func(*corev1.Pod)
 		queue    string
 		priority int32
@@ -144,7 +144,7 @@ func TestPodsOfOtherOwners(t *testing.T) {
 		"Pod/a q: pod[a]", "Pod/b : pod[b]", "Pod/c : pod[c]")
 }
 
-// The status of a Deployment changes with each of its pods, and its queue label hardly ever.
+// The status of a Deployment changes whenever one of its pods does, but its queue label hardly ever changes.
 func TestDeploymentUpdate(t *testing.T) {
 	c := newTestCluster(t)
 	var sets []*metav1.PartialObjectMetadata

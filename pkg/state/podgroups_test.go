@@ -114,8 +114,8 @@ func TestPodGroupWithBasicPolicy(t *testing.T) {
 	c.expect("each pod is scheduled by itself", "Pod/a q: pod[a]", "Pod/b r: pod[b]")
 }
 
-// The Job controller creates a PodGroup for a Job with spec.scheduling. The Job is the gang, with all that its labels
-// and annotations say.
+// The Job controller creates a PodGroup for a Job with spec.scheduling. The gang is still the Job, and all of the Job's
+// labels and annotations apply.
 func TestPodGroupOfJob(t *testing.T) {
 	c := newTestCluster(t)
 	job := &batchv1.Job{ObjectMeta: meta("job", nil, ""), Spec: batchv1.JobSpec{Parallelism: ptr.To[int32](3)}}
@@ -192,7 +192,7 @@ func TestConstraintsOfPodGroup(t *testing.T) {
 	}
 }
 
-// Pods of one PodGroup may differ. What the gang needs at least must not be overestimated, or it would never be
+// The pods of one PodGroup may differ. The gang's minimum request must not be overestimated, or the gang would never be
 // scheduled.
 func TestMixedPodGroup(t *testing.T) {
 	c := newTestCluster(t)

@@ -132,7 +132,7 @@ func TestUnmanagedPods(t *testing.T) {
 	}
 }
 
-// A gated pod without an owner is a gang that waits, so that its status tells why.
+// A gated pod without an owner still becomes a waiting gang, so that it gets a status that explains the wait.
 func TestSchedulingGatesOfSinglePod(t *testing.T) {
 	w := newTestCluster(t)
 	w.Nodes().OnAdd(node("n"), true)

@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// priorityCache holds the PriorityClasses, and finds the priority of gangs.
+// priorityCache holds the PriorityClasses, and determines the priority of gangs.
 type priorityCache struct {
 	*tracker
 	*settings
@@ -26,7 +26,8 @@ func newPriorityCache(t *tracker, s *settings) *priorityCache {
 	return &priorityCache{tracker: t, settings: s, classes: map[string]*schedulingv1.PriorityClass{}}
 }
 
-// defaultPriorities are the values of priority classes that count even if the PriorityClass does not exist.
+// defaultPriorities holds the values of the built-in priority classes, which apply even if the PriorityClass does not
+// exist.
 var defaultPriorities = map[string]int32{
 	v1alpha1.PriorityClassTrain:            v1alpha1.PriorityTrain,
 	v1alpha1.PriorityClassBuildPreemptible: v1alpha1.PriorityBuildPreemptible,
@@ -34,8 +35,8 @@ var defaultPriorities = map[string]int32{
 	v1alpha1.PriorityClassInference:        v1alpha1.PriorityInference,
 }
 
-// setRights sets the queue and priority of a gang by the labels of its owners and of one of its pods, in the order of
-// their precedence.
+// setRights sets the queue and priority of a gang from the labels of its owners and of one of its pods. labels must be
+// sorted by precedence.
 func (c *priorityCache) setRights(g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, owners lineage) {
 	for _, l := range labels {
 		g.Queue = cmp.Or(g.Queue, ray.Queue(l))
@@ -52,7 +53,8 @@ func (c *priorityCache) setRights(g *snapshot.Gang, labels []map[string]string, 
 	c.choosePriority(g, labels, pod, defaults)
 }
 
-// setPriority sets the priority of a Ray gang by the labels of its owner, or else by one of its pods, which may be nil.
+// setPriority sets the priority of a Ray gang from the labels of its owner, or else from one of its pods. The pod may
+// be nil.
 func (c *priorityCache) setPriority(g *snapshot.Gang, labels map[string]string, pod *corev1.Pod) {
 	all := []map[string]string{labels}
 	if pod != nil {
@@ -67,8 +69,8 @@ func (c *priorityCache) setPriority(g *snapshot.Gang, labels map[string]string, 
 	c.choosePriority(g, all, pod, defaults)
 }
 
-// choosePriority takes the first priority class that exists, as KAI Scheduler does: of the labels, of the spec of the
-// pod, of the kinds of its owners, and train.
+// choosePriority takes the first priority class that exists, as KAI Scheduler does. It tries the labels, then the spec
+// of the pod, then the defaults for the kinds of its owners, and finally the class train.
 func (c *priorityCache) choosePriority(
 	g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, defaults []*v1alpha1.WorkloadKind,
 ) {

@@ -103,7 +103,8 @@ func TestRecentPurchases(t *testing.T) {
 	}
 }
 
-// The cloud may list an instance before the status of its request names it. It must count once, and for its gang.
+// The cloud may list an instance before the status of its request names it. The instance must be counted only once, and
+// for the right gang.
 func TestRequestedInstances(t *testing.T) {
 	cases := map[string]struct {
 		request *v1alpha1.CapacityRequest
@@ -206,7 +207,7 @@ func TestExpiredRequests(t *testing.T) {
 	}
 }
 
-// A RayService that scales up every hour for a month keeps the requests that matter.
+// A RayService scales up every hour for a month. Only the requests that still matter must be kept.
 func TestRequestsOfLongRunningGang(t *testing.T) {
 	c := newCache()
 	most := 0

@@ -156,7 +156,7 @@ func TestWaitingRayWork(t *testing.T) {
 	for name, test := range map[string]struct {
 		setup               func(*demandTest)
 		groups              string // the groups whose workers the work keeps
-		pending, infeasible string // fragments of the descriptions
+		pending, infeasible string // These are fragments of the expected descriptions.
 	}{
 		"a task that fits":              {func(d *demandTest) { d.wait(9, rayResources{"GPU": 1}) }, "ab", "1 GPU", ""},
 		"a task that fits one group":    {func(d *demandTest) { d.wait(1, nil, "ray.io/node-group", "b") }, "b", "node-group", ""},
@@ -189,7 +189,8 @@ func TestWaitingRayWork(t *testing.T) {
 	}
 }
 
-// A head that is busy when capmgr first sees it may have been so for days, so only a change has a time.
+// A head that is busy when capmgr first sees it may have been busy for days, so a time is recorded only when its state
+// changes.
 func TestHeadBusySince(t *testing.T) {
 	d := newDemandTest(t)
 	head := &autoscalerpb.NodeState{InstanceId: "head", RayNodeTypeName: "headgroup", IdleDurationMs: 1}

@@ -20,7 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// A RayJob is the same gang from its creation on, also when KubeRay retries it with another RayCluster.
+// A RayJob remains the same gang from its creation on, even when KubeRay retries it with another RayCluster.
 func TestRayJobIsOneGang(t *testing.T) {
 	c := newTestCluster(t)
 	j := c.job("job", func(j *rayv1.RayJob) { j.Spec.Suspend = true })
@@ -170,7 +170,7 @@ func TestRayJobSuspension(t *testing.T) {
 	}
 }
 
-// Whether a job starts suspended follows the parent of its queue.
+// A job's queue inherits from its parent whether the job starts suspended.
 func TestStartSuspendedOfParentQueue(t *testing.T) {
 	c := newTestCluster(t, func(c *v1alpha1.Config) {
 		c.Queues["parent"] = v1alpha1.QueueConfiguration{Admission: v1alpha1.AdmissionSuspendUntilAdmitted}
@@ -263,8 +263,8 @@ func TestRayServiceUpgrade(t *testing.T) {
 		gang{"svc-1", true, false, false, "RayService"}, gang{"svc-2", false, true, true, "RayService"})
 }
 
-// Without a queue label, the webhook assigns the pods to the default queue. capmgr needs the gang before there are any,
-// for example to resume a RayJob that waits for its admission.
+// Without a queue label, the webhook assigns the pods to the default queue. capmgr needs the gang before any pods
+// exist, for example to resume a RayJob that is waiting for its admission.
 func TestDefaultQueueWithoutPods(t *testing.T) {
 	unlabeled := func(o metav1.Object) { o.SetLabels(nil) }
 	job := func(change ...func(*rayv1.RayJob)) func(*testCluster) {
@@ -349,7 +349,7 @@ func TestRayNamespaces(t *testing.T) {
 	}
 }
 
-// A change of one of ten thousand suspended jobs converts only that one.
+// If one of ten thousand suspended jobs changes, only that job is converted again.
 func TestRayJobUpdate(t *testing.T) {
 	c := newTestCluster(t)
 	for k := range 10_000 {
@@ -376,7 +376,7 @@ func TestRayJobUpdate(t *testing.T) {
 	}
 }
 
-// Ray's autoscaler suspends or deletes idle RayClusters by fields that the Go type of KubeRay lacks.
+// Ray's autoscaler suspends or deletes idle RayClusters through fields that KubeRay's Go type does not have.
 func TestIdleTermination(t *testing.T) {
 	type want struct {
 		Suspended, SuspendedByRay, SuspendedByCapmgr bool

@@ -48,7 +48,7 @@ func TestHeadStatus(t *testing.T) {
 		t.Errorf("running node: got idle since %s, want zero", n.IdleSince)
 	}
 
-	// The same status four seconds later is no change.
+	// Receiving the same status four seconds later does not count as a change.
 	c.Advance(c.now)
 	revision := c.Snapshot().Rev
 	c.now = c.now.Add(4 * time.Second)

@@ -18,8 +18,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
-// TestSettingsOfRayObjects sets everything on one object after the other, each with a higher precedence. The RayJob has
-// no pods yet.
+// TestSettingsOfRayObjects puts all settings on one object after another, in increasing order of precedence. The RayJob
+// has no pods yet.
 func TestSettingsOfRayObjects(t *testing.T) {
 	c := newTestCluster(t)
 	cronJob := &rayv1.RayCronJob{ObjectMeta: meta("nightly", nil, "")}
@@ -155,7 +155,7 @@ func TestTwoHeads(t *testing.T) {
 	}
 }
 
-// With its gate KubernetesWAS, KubeRay puts the pods of a RayCluster into a PodGroup.
+// With the feature gate KubernetesWAS, KubeRay puts the pods of a RayCluster into a PodGroup.
 func TestRayPodsInPodGroup(t *testing.T) {
 	c := newTestCluster(t)
 	rc := c.cluster("rc", nil, "")

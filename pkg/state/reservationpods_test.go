@@ -21,7 +21,7 @@ func reservationPod(group string) *corev1.Pod {
 	return p
 }
 
-// boundByKAI returns a pod with a part of each GPU of some groups.
+// boundByKAI returns a pod that KAI Scheduler has bound, with a fraction of the GPU of each given group.
 func boundByKAI(name, part string, groups ...string) *corev1.Pod {
 	p := pendingPod(name)
 	p.Annotations = map[string]string{v1alpha1.GPUFractionAnnotation: part, sharing.KAIConfigMapAnnotation: name}
@@ -36,11 +36,11 @@ func boundByKAI(name, part string, groups ...string) *corev1.Pod {
 	return p
 }
 
-// The GPU of a reservation pod counts once, and is given back after its last pod.
+// The GPU of a reservation pod is counted once, and is released when the last pod that shares it is gone.
 func TestReservationPodsOfKAI(t *testing.T) {
 	type result struct {
 		Free           int64
-		Groups, Unused int // of the pods that share GPUs, and holders to delete
+		Groups, Unused int // These count the GPU groups of the sharing pods, and the holders to delete.
 		Idle           bool
 	}
 	half, other := boundByKAI("half", "0.5", "g"), boundByKAI("other", "0.5", "g")

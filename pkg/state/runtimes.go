@@ -15,28 +15,29 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// runHistory has how long GPU work without a declared runtime has run. A series is the runs of the same work.
+// runHistory records the actual runtimes of GPU workloads that declare no runtime. A series consists of the runs of one
+// recurring workload.
 type runHistory struct {
 	series map[string]Series // See seriesOf for the key.
 }
 
-// run is what is remembered of a gang until it ends.
+// run holds what is remembered about a gang until it ends.
 type run struct {
 	series  string
 	earlier snapshot.Runtimes
 	started time.Time // This is zero while the gang does not run.
 }
 
-// Series has the last runs of the same work.
+// Series holds the latest runs of one recurring workload.
 type Series struct {
 	Runtimes snapshot.Runtimes `json:"runtimes"`
-	Ended    time.Time         `json:"ended"` // When the last run ended.
+	Ended    time.Time         `json:"ended"` // Ended is when the last run ended.
 }
 
 const (
-	// maxSeries bounds the size of the saved state. The series that ended first is dropped.
+	// maxSeries limits the size of the saved state. Beyond it, the series whose last run is the oldest is dropped.
 	maxSeries = 500
-	// saveSeriesAfter keeps the end of each job from causing a write.
+	// saveSeriesAfter delays saving a series, so that not every finished job causes a write.
 	saveSeriesAfter = 10 * time.Minute
 )
 
@@ -44,7 +45,8 @@ func newRunHistory() runHistory {
 	return runHistory{series: map[string]Series{}}
 }
 
-// observeRuns records the starts and ends among the gangs that have changed, and sets their earlier runtimes.
+// observeRuns records which of the changed gangs have started or ended, and tells each gang the runtimes of its earlier
+// runs.
 func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 	h := b.runs
 	for _, g := range removed {
@@ -72,7 +74,7 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 	}
 }
 
-// runOf returns the run of a gang, and starts to follow it if it is new. It returns nil if there is nothing to learn
+// runOf returns the run of a gang, and starts to track it if it is new. It returns nil if there is nothing to learn
 // from the gang.
 func (b *gangBuilder) runOf(g *snapshot.Gang) *run {
 	if record := b.records.byID[g.ID]; record != nil && record.run != nil {
@@ -106,7 +108,7 @@ func (h *runHistory) end(r *run, now time.Time) {
 	delete(h.series, oldest)
 }
 
-// isSaved reports whether the saved series lack only runs that have just ended.
+// isSaved reports whether the saved series are up to date, apart from runs that have only just ended.
 func (h *runHistory) isSaved(saved map[string]Series, now time.Time) bool {
 	for key, s := range h.series {
 		if !s.Ended.Equal(saved[key].Ended) && now.Sub(s.Ended) >= saveSeriesAfter {
@@ -116,8 +118,8 @@ func (h *runHistory) isSaved(saved map[string]Series, now time.Time) bool {
 	return true
 }
 
-// seriesOf returns a key that is equal for runs of the same work with the same number of GPUs, or "" if there is
-// nothing to learn. Without node groups, runtimes save no money.
+// seriesOf returns a key that is the same for all runs of one workload with the same number of GPUs. It returns "" if
+// there is nothing to learn. That includes clusters without node groups, in which knowing a runtime saves no money.
 func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 	gpus := int64(0)
 	for _, grp := range g.Groups {
@@ -135,8 +137,8 @@ func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// workOf names what a gang does: by the entrypoint and image of a RayJob, by its owner, such as a CronJob, or by its
-// name without a generated or numeric suffix.
+// workOf returns a name that identifies a recurring workload across its runs. It uses the entrypoint and image of a
+// RayJob, or else an owner such as a CronJob, or else the gang's name without a generated or numeric suffix.
 func (b *gangBuilder) workOf(g *snapshot.Gang) string {
 	uid, o := types.UID(cmp.Or(g.Controller, g.UID)), &metav1.ObjectMeta{Name: g.Name}
 	switch j := b.ray.jobs[uid]; {

@@ -24,9 +24,9 @@ type SavedState struct {
 
 	// InterruptedPools records when an interrupted instance was last seen, for each combination of capacity type, instance type and zone.
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
-	// Series has the runtimes of recurring work.
+	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
-	// DefaultQueue is where work without a queue label was admitted.
+	// DefaultQueue is the queue to which this leader admitted workloads without a queue label.
 	DefaultQueue string `json:"defaultQueue,omitempty"`
 }
 

@@ -43,7 +43,7 @@ func sharer(name, annotation, value string) *corev1.Pod {
 	return p
 }
 
-// TestGPUMemoryRequests: the memory that pods request is another part of each model.
+// TestGPUMemoryRequests checks that the same amount of memory becomes a different fraction on each GPU model.
 func TestGPUMemoryRequests(t *testing.T) {
 	c := newTestCluster(t)
 	for name, mebibytes := range map[string]string{"small": "16384", "large": "81920"} {
@@ -117,7 +117,7 @@ func TestGPUHolders(t *testing.T) {
 	expect("at last", state{Free: 1000})
 }
 
-// TestPodWithoutWebhook: it would run without a GPU, or with all that the node has.
+// A pod that the webhook has not prepared would run without a GPU, or with all GPUs of its node.
 func TestPodWithoutWebhook(t *testing.T) {
 	c := newTestCluster(t)
 	p := sharer("p", v1alpha1.GPUFractionAnnotation, "0.5")

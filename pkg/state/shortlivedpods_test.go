@@ -10,7 +10,7 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// Only pods count that users delete soon after their start.
+// A pod counts as short-lived only if a user deletes it soon after its start.
 func TestShortLivedPods(t *testing.T) {
 	bound := func(age time.Duration) func(*corev1.Pod) {
 		return func(p *corev1.Pod) {
@@ -24,7 +24,7 @@ func TestShortLivedPods(t *testing.T) {
 		pods    int
 		pod     func(*corev1.Pod)
 		deleted func(*corev1.Pod)
-		want    bool // 100 pods count
+		want    bool // want is true if 100 such pods are counted.
 	}{
 		"deleted after 2 seconds": {pods: 100, pod: bound(2 * time.Second), want: true},
 		"fewer":                   {pods: 99, pod: bound(2 * time.Second)},

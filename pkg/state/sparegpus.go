@@ -8,8 +8,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A cluster without a CapacityBuffer keeps a few GPUs free while work keeps arriving. That shortens waits for less money
-// than a long idle time does, because the number follows the demand.
+// A cluster without a CapacityBuffer keeps a few GPUs free while workloads keep arriving. The number of free GPUs
+// follows the demand, so this shortens waits for less money than a long idle time would.
 
 const (
 	// spareFactor is how many standard deviations of the demand during one boot time are kept free. That is enough in about nine out of ten

@@ -167,7 +167,8 @@ func (b *gangBuilder) expectPart(
 }
 
 // blueprintOfPart returns what the next pod of a part will look like. An existing pod of the part is the best guide,
-// because admission webhooks have changed it. That does not hold for an exclusive replica, whose pods differ.
+// because admission webhooks have already changed it. That does not apply to an exclusive replica, whose pods differ
+// from each other.
 func (b *gangBuilder) blueprintOfPart(part *kinds.Part, existing []*snapshot.Pod, other *snapshot.Pod) *corev1.Pod {
 	switch {
 	case len(existing) > 0 && (!part.IsExclusive() || part.Template == nil):

@@ -62,7 +62,8 @@ func TestStandbyDoesNotRepeatRejections(t *testing.T) {
 	}
 }
 
-// Timers that lead to a termination or a report start with the takeover, and what is saved next is the leader's state.
+// Timers that lead to a termination or a report must start at the takeover, and the next save must contain only the
+// state of the previous leader.
 func TestTakeoverRestartsTimers(t *testing.T) {
 	c := state.New(newConfig())
 	c.SetGroups([]cloud.NodeGroup{group("g5-a", "us-east-1a", instance("i-idle", ""), instance("i-spot", ""))})

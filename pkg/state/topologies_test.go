@@ -27,7 +27,8 @@ func placement(topology, required, preferred string) map[string]string {
 		v1alpha1.TopologyRequiredAnnotation: required, v1alpha1.TopologyPreferredAnnotation: preferred}
 }
 
-// constraintsOf returns the required and preferred depths of a pod, the innermost first.
+// constraintsOf returns the required and preferred depths of a pod's constraints, starting with the innermost
+// constraint.
 func constraintsOf(p *snapshot.Pod) string {
 	var depths []string
 	for c := p.Topology; c != nil; c = c.Parent {

@@ -17,7 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// What is kept in memory of a ReplicaSet is what a decision reads of it.
+// The cache keeps only the fields of a ReplicaSet that a decision reads.
 func TestTrim(t *testing.T) {
 	kept := metav1.ObjectMeta{
 		Namespace: "ml", Name: "web-1", UID: "u", Labels: map[string]string{"app": "web"},

@@ -13,7 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// A gang that loses a pod waits since then, also for the next leader.
+// When a gang loses a pod, its wait starts at that moment. The next leader must know that time too.
 func TestWaitingSince(t *testing.T) {
 	w := newTestCluster(t)
 	addAll := func() {
