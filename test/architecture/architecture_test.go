@@ -70,7 +70,7 @@ func importsAllowedFor(path string) (imports []string, ok bool) {
 	return nil, false
 }
 
-// TestImportViolations has a package that breaks each row of the tables.
+// TestImportViolations checks each row of the tables with a package that breaks it.
 func TestImportViolations(t *testing.T) {
 	example := func(pattern string) string { return strings.TrimSuffix(pattern, "/...") }
 	check := func(p goPackage, broken bool) {
@@ -113,7 +113,8 @@ func TestImportViolations(t *testing.T) {
 	}
 }
 
-// TestRulesMatchPackages: a rule for a package that was renamed would never be broken.
+// TestRulesMatchPackages checks that every rule applies to some package. A rule for a package that was renamed could
+// never fail.
 func TestRulesMatchPackages(t *testing.T) {
 	patterns := slices.Concat(deciding, clients)
 	for _, layer := range layers {

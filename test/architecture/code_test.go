@@ -12,7 +12,7 @@ import (
 
 // codeRule is a rule for the code of packages.
 type codeRule struct {
-	check  func(goPackage) []string // returns the violations
+	check  func(goPackage) []string // check returns the violations.
 	broken []fixture
 	kept   []fixture
 }
@@ -151,23 +151,23 @@ func isConcurrent(p goPackage) (found []string) {
 	return found
 }
 
-// writeMethods are the methods of the clients for the API server, the cloud and the GCS of Ray that change something.
+// writeMethods lists the methods that change something in the clients for the API server, the cloud and Ray's GCS.
 var writeMethods = []string{
 	"Create", "Update", "UpdateStatus", "Patch", "Delete", "DeleteCollection", "DeleteAllOf",
 	"Apply", "ApplyStatus", "Bind", "Evict", "EvictV1", "EvictV1beta1",
 	"Launch", "Terminate", "Withdraw", "Drain", "DrainNode",
 }
 
-// allowedWrites are the write methods that packages besides pkg/execute may call.
+// allowedWrites lists the write methods that packages other than pkg/execute may call.
 var allowedWrites = map[string][]string{
-	"cmd/capmgr-agent": {"Create", "Update"}, // of the GPUNode of its node
+	"cmd/capmgr-agent": {"Create", "Update"}, // The agent writes the GPUNode of its node.
 	"pkg/cloud/aws":    {"Launch", "Terminate"},
-	// of ProvisioningRequests and their pods
+	// This provider writes ProvisioningRequests and annotates their pods.
 	"pkg/cloud/external":                {"Launch", "Terminate", "Create", "Delete", "Patch"},
-	"pkg/cloud/karpenter":               {"Create", "Delete"}, // of NodeClaims
-	"pkg/manager/webhook":               {"Update", "Patch"},  // of its certificate
-	"pkg/ledger":                        {"Apply", "Patch"},   // of its ConfigMaps
-	"pkg/console/access":                {"Create"},           // of an access review
+	"pkg/cloud/karpenter":               {"Create", "Delete"}, // This provider writes NodeClaims.
+	"pkg/manager/webhook":               {"Update", "Patch"},  // The webhook writes its certificate.
+	"pkg/ledger":                        {"Apply", "Patch"},   // The ledger writes its ConfigMaps.
+	"pkg/console/access":                {"Create"},           // This package creates access reviews.
 	"pkg/workload/ray/gcs":              {"Drain", "DrainNode"},
 	"pkg/workload/ray/gcs/autoscalerpb": {"DrainNode"},
 

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestGoInstall installs capmgr and its kubectl plugin like a user without a checkout. go install accepts fewer modules
-// than go build: no replace lines, for example.
+// TestGoInstall installs capmgr and its kubectl plugin as a user without a checkout would. go install is stricter than
+// go build. For example, it refuses a go.mod with replace directives.
 func TestGoInstall(t *testing.T) {
 	if os.Getenv("CAPMGR_GO_INSTALL") == "" {
 		t.Skip("requires minutes to compile: run make test-first-day")
@@ -31,7 +31,7 @@ func TestGoInstall(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The files as they are now, committed to another repository.
+	// Commit the current files to another repository.
 	repository := filepath.Join(dir, "capmgr.git")
 	run(nil, "git", "init", "--quiet", "--bare", repository)
 	git := []string{
@@ -42,7 +42,7 @@ func TestGoInstall(t *testing.T) {
 	run(git, "git", "commit", "--quiet", "--message=test")
 	commit := run(git, "git", "rev-parse", "HEAD")
 
-	// A module cache of its own, filled from the usual one, so that nothing of this version remains.
+	// Use a separate module cache that is filled from the usual one, so that nothing of this version is left behind.
 	proxies := run(nil, "go", "env", "GOPROXY")
 	downloads := filepath.Join(run(nil, "go", "env", "GOMODCACHE"), "cache", "download")
 	const module = "github.com/capmgr/capmgr"

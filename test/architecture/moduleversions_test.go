@@ -35,7 +35,7 @@ func TestVersionDifferences(t *testing.T) {
 	}
 }
 
-// versionDifferences returns a line for each module of which the two have different versions.
+// versionDifferences returns a line for each module that the product and the tool use in different versions.
 func versionDifferences(product, tool map[string]string) (lines []string) {
 	for _, path := range slices.Sorted(maps.Keys(product)) {
 		ours, theirs := product[path], tool[path]

@@ -24,7 +24,7 @@ const module = "github.com/capmgr/capmgr/"
 // their paths.
 type goPackage struct {
 	Path  string
-	Deps  []string // direct and indirect, without the standard library
+	Deps  []string // Deps has the direct and indirect dependencies, without the standard library.
 	Files []*ast.File
 	fset  *token.FileSet
 }
@@ -43,7 +43,7 @@ func listPackages(t *testing.T) []goPackage {
 var parsedPackages = sync.OnceValues(func() ([]goPackage, error) {
 	cmd := exec.Command("go", "list", "-deps", "-json=ImportPath,Dir,Standard,Module,Deps,GoFiles", "./...")
 	cmd.Dir = "../.."
-	// The manager is built with these.
+	// The manager is built with the same settings.
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOOS=linux", "GOWORK=off")
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -163,7 +163,7 @@ func matches(path string, patterns ...string) bool {
 	})
 }
 
-// isOurs reports whether a path or pattern is one of this repository, without the prefix of the module.
+// isOurs reports whether a path or pattern refers to this repository. Such paths are written without the module prefix.
 func isOurs(path string) bool {
 	return matches(path, "api/...", "cmd/...", "pkg/...", "test/...", "tools/...")
 }

@@ -1,7 +1,7 @@
 package architecture
 
-// Patterns in the tables are those of the go command: "pkg/cloud" is one package, and "pkg/cloud/..." includes the
-// packages below it. Packages of this repository are written without the path of the module.
+// The tables use the same patterns as the go command: "pkg/cloud" is one package, and "pkg/cloud/..." includes the
+// packages below it. Packages of this repository are written without the module path.
 
 // layers are the folders of pkg, from the top down. A package may import its own folder, the folders after it, and api.
 var layers = []string{
@@ -52,7 +52,7 @@ var allowedImporters = []struct {
 		"this provider writes to the cluster, and decisions know nothing about Karpenter"},
 	{"pkg/workload/ray/gcs/autoscalerpb", []string{"pkg/workload/ray/gcs", "test/..."}, "other packages use the types of pkg/workload/ray/demand"},
 	{"sigs.k8s.io/controller-runtime/pkg/client/...", clients, clientReason},
-	// for pkg/execute, it binds volumes
+	// pkg/fit needs a client because it binds volumes on behalf of pkg/execute.
 	{"k8s.io/client-go/kubernetes/...", append([]string{"pkg/fit"}, clients...), clientReason},
 	{"k8s.io/client-go/dynamic/...", clients, clientReason},
 	{"k8s.io/client-go/rest/...", clients, clientReason},
@@ -69,8 +69,8 @@ const (
 	clientReason    = "in the running manager, only pkg/execute writes to the cluster"
 )
 
-// deciding are the packages that compute a plan from a snapshot, or say what both mean. They are pure functions: the
-// same snapshot gives the same result.
+// deciding lists the packages that compute a plan from a snapshot, or that define these two types. They must be pure
+// functions, so that the same snapshot always gives the same result.
 var deciding = []string{
 	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/console/overview", "pkg/util/backoff",
 }
@@ -111,7 +111,7 @@ var forbiddenDependencies = []struct {
 		"NVML needs cgo, and the image of the manager has no C library"},
 }
 
-// impure are the packages of the standard library, and the logger, that a pure function may not import directly.
+// impure lists the standard library packages, and the logger, that a pure function may not import directly.
 var impure = []string{
 	"os/...", "net/...", "syscall", "log/...", "math/rand/...", "crypto/rand",
 	"runtime/...", "sync/...", "context", "k8s.io/klog/...",
