@@ -102,7 +102,7 @@ func allocatedTo(t *testing.T, s *stack.Stack, p *corev1.Pod) string {
 // gpuDriver is a DRA driver whose GPUs are copies of /dev/null. Containers get them by CDI, as from NVIDIA's driver.
 type gpuDriver struct {
 	mu       sync.Mutex
-	prepared map[types.UID]bool // claims
+	prepared map[types.UID]bool // The key is the UID of a claim.
 }
 
 // startDriver starts a DRA driver for some GPUs, as a plugin of the kubelet.

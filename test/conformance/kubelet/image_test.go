@@ -115,7 +115,7 @@ var excluded = []string{
 	"test", "tests", "idlelib", "tkinter", "turtledemo", "ensurepip", "lib2to3", "__pycache__", "pip", "setuptools",
 }
 
-// tree adds a directory at the same path.
+// tree adds a directory to the image, at the same path as on this machine.
 func (i *image) tree(root string) {
 	i.must(filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
@@ -131,7 +131,8 @@ func (i *image) tree(root string) {
 	}))
 }
 
-// file adds a file at the same path, the target of a symbolic link, and the libraries of a program.
+// file adds a file at the same path as on this machine. It also adds the target of a symbolic link, and the libraries
+// of a program.
 func (i *image) file(path string) {
 	info, err := os.Lstat(path)
 	i.must(err)
@@ -154,7 +155,7 @@ func (i *image) file(path string) {
 	}
 }
 
-// program adds a file at another path, and the libraries of a program.
+// program adds a program under a different path, together with its libraries.
 func (i *image) program(from, to string) {
 	data, err := os.ReadFile(from)
 	i.must(err)
@@ -207,7 +208,7 @@ func (i *image) folder(path string) {
 	i.header(&tar.Header{Typeflag: tar.TypeDir, Name: path + "/", Mode: 0o1777})
 }
 
-// header starts an entry, and returns false if it exists.
+// header starts an entry. It returns false if the entry was already added.
 func (i *image) header(h *tar.Header) bool {
 	if i.done[h.Name] {
 		return false

@@ -25,7 +25,7 @@ import (
 const (
 	nodeName  = "real-1"
 	podSubnet = "10.233.0.0/24"
-	gateway   = "10.233.0.1" // of the bridge, which is this machine
+	gateway   = "10.233.0.1" // This is the address of this machine on the bridge.
 )
 
 // node is a kubelet and its container runtime, as children of this process.
@@ -125,7 +125,7 @@ func (n *node) programs() string { return filepath.Join(n.s.Root, "_output", "bi
 
 func (n *node) start(t *testing.T, name string, args ...string) {
 	t.Helper()
-	// otherwise containerd would start the shim of Debian's version
+	// Without this, containerd would start the shim from Debian's version.
 	path := "PATH=" + n.programs() + ":" + os.Getenv("PATH")
 	_, err := n.s.StartProcess(t.Context(), localcluster.ProcessSpec{
 		Name: name, Path: filepath.Join(n.programs(), name), Args: args, Env: []string{path},

@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/test/docs"
 )
 
-// TestGuides runs the commands of the documentation that call AWS with the AWS CLI, which checks their parameters.
-// moto checks the policies. The account has what eksctl and the reader would create.
+// TestGuides runs the AWS CLI commands from the documentation. The CLI checks their parameters, and moto checks the
+// policies. The account contains what eksctl and the reader would have created.
 func TestGuides(t *testing.T) {
 	endpoint := startServer(t)
 	a := connect(t, endpoint)

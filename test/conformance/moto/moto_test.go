@@ -39,8 +39,9 @@ var supported = []string{
 	"GetQueueUrl", "ReceiveMessage", "RunInstances", "SetDesiredCapacity", "TerminateInstanceInAutoScalingGroup",
 }
 
-// unsupported has the other operations that capmgr uses, with what moto 5.2.7 lacks. test/fakes/fakeaws implements them.
-// Besides, TerminateInstanceInAutoScalingGroup takes only one instance; see withBatchTermination.
+// unsupported lists the other operations that capmgr uses, each with what is missing in moto 5.2.7. test/fakes/fakeaws
+// implements them. In addition, moto's TerminateInstanceInAutoScalingGroup takes only one instance (see
+// withBatchTermination).
 var unsupported = map[string]string{
 	"LaunchInstances":                 "Auto Scaling has no such action",
 	"CreateTags":                      "capmgr uses it only after LaunchInstances",
@@ -60,10 +61,10 @@ type account struct {
 	sqs      *sqs.Client
 
 	spotPrice float64
-	hasGroups bool // they exist already: test/fakes/fakeaws takes them from its configuration
+	hasGroups bool // The groups already exist, because test/fakes/fakeaws creates them from its configuration.
 
 	mu     sync.Mutex
-	errors map[string]error // of the last request, by operation
+	errors map[string]error // errors has the error of the last request to each operation.
 }
 
 func newAccount(t *testing.T) *account {
@@ -147,7 +148,7 @@ func (a *account) observe(t *testing.T, g cloud.GroupConfig) cloud.NodeGroup {
 
 func TestProvider(t *testing.T) {
 	a := newAccount(t)
-	a.spotPrice = 0.00001 // of all types in moto
+	a.spotPrice = 0.00001 // moto has the same price for all instance types.
 	a.run(t)
 	t.Run("Unsupported", a.checkOperations)
 }
@@ -366,7 +367,8 @@ func (a *account) receivesInterruptions(t *testing.T) {
 	}
 }
 
-// checkOperations fails when moto implements an operation that unsupported has, so that it is tested then.
+// checkOperations fails once moto implements an operation that is listed in unsupported, as a reminder to test that
+// operation.
 func (a *account) checkOperations(t *testing.T) {
 	g := a.createGroup(t, "empty", 0, nil)
 	if ids, err := a.provider.Launch(t.Context(), cloud.LaunchRequest{Group: g, Count: 1, Token: "token"}); err == nil {

@@ -67,8 +67,8 @@ func awaitServer(t *testing.T, address string) {
 	}
 }
 
-// withBatchTermination returns the URL of a proxy that translates terminations of one instance from the form for
-// batches, which moto does not know, to the older one, and the answer back.
+// withBatchTermination returns the URL of a proxy in front of moto. moto does not know the batch form of a termination,
+// so the proxy translates a batch of one instance to the older form, and translates the response back.
 func withBatchTermination(t *testing.T, server string) string {
 	t.Helper()
 	target, err := url.Parse(server)

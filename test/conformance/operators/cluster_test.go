@@ -135,7 +135,8 @@ func checkPermissions() error {
 	return err
 }
 
-// fakeAWS returns a cloud with node groups whose nodes have one GPU, and belong to the test with the name of the group.
+// fakeAWS returns a cloud with the given node groups, whose nodes have one GPU each. Each group belongs to the test of
+// the same name.
 func fakeAWS(groups ...string) *fakeaws.Config {
 	config := &fakeaws.Config{
 		Region: "us-east-1", ClusterName: "operators", Seed: 1,

@@ -12,7 +12,7 @@ import (
 
 const jobSet = "apiVersion: jobset.x-k8s.io/v1alpha2\nkind: JobSet\n"
 
-// stagedJobSet returns a JobSet whose two workers are created when its driver has a status.
+// stagedJobSet returns a JobSet whose two workers are created once its driver has reached the given status.
 func stagedJobSet(name, status string) string {
 	return jobSet + fmt.Sprintf(`metadata: {name: %s, labels: {QUEUE}}
 spec:

@@ -20,7 +20,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// comparisons are workloads named w. Once all of its pods run, one pod with the role evicted is evicted.
+// comparisons lists workloads that are all named w. Once all pods of a workload run, the test evicts one pod with the
+// role in the field evicted.
 var comparisons = map[string]struct{ suite, manifest, evicted string }{
 	"jobset-ready":    {"kubernetes", stagedJobSet("w", "Ready"), "worker"},
 	"jobset-complete": {"kubernetes", stagedJobSet("w", "Complete"), "worker"},
@@ -97,7 +98,8 @@ func newComparison(m *team, manifest string) *comparison {
 	return c
 }
 
-// runAllPods binds the pods one by one. Whenever none is pending, the pods succeed that later stages wait for.
+// runAllPods binds the pods one by one. Whenever no pod is pending, it finishes the pods that later stages are waiting
+// for.
 func (c *comparison) runAllPods() {
 	c.t.Helper()
 	for {

@@ -191,7 +191,8 @@ func (m *team) awaitPods(prefix, want string) (pods []*corev1.Pod) {
 	return pods
 }
 
-// awaitStatus waits until `capmgr explain` says all of some things about a workload, such as jobset/train.
+// awaitStatus waits until the output of `capmgr explain` for a workload, such as jobset/train, has the given reason and
+// fragments.
 func (m *team) awaitStatus(workload string, reason plan.Reason, fragments ...string) {
 	m.t.Helper()
 	fragments = append(fragments, string(reason))

@@ -17,11 +17,13 @@ const zoneA, zoneB = "us-east-1a", "us-east-1b"
 type backend interface {
 	// newProvider returns a provider that knows nothing of earlier calls, like the provider of a restarted manager.
 	newProvider() cloud.Provider
-	// group returns the configuration of a node group. For any name but g5 and g6, the cloud lacks what it refers to.
+	// group returns the configuration of a node group. For any name other than g5 and g6, it refers to something that
+	// does not exist in the cloud.
 	group(name string) cloud.GroupConfig
-	// refuse lets launches of g5 in zoneA fail after some more instances, with cloud.ErrInsufficientCapacity or cloud.ErrQuota.
+	// refuse makes launches of g5 in zoneA fail after the given number of further instances. The reason is
+	// cloud.ErrInsufficientCapacity or cloud.ErrQuota.
 	refuse(reason error, after int)
-	// loseAnswers lets the next calls that launch take effect, and fail nevertheless.
+	// loseAnswers makes the next launch calls return an error although they take effect.
 	loseAnswers()
 	// pass lets time pass.
 	pass(time.Duration)

@@ -21,12 +21,12 @@ import (
 // cluster is a Ray cluster on this machine: a head, and a raylet for each worker.
 type cluster struct {
 	address string
-	home    string // short, because it has sockets; also identifies the processes
+	home    string // home is short because it contains sockets. It also identifies the cluster's processes.
 	env     []string
 }
 
-// token is that of all clusters, which inherit the variable. It is empty for versions of Ray that require none by
-// default.
+// token is shared by all clusters, which inherit the environment variable. It is empty for versions of Ray that require
+// no token by default.
 var token = os.Getenv("RAY_AUTH_TOKEN")
 
 // rayBin returns the directory with the programs ray and python. It skips the test if Ray is not installed.
@@ -80,7 +80,7 @@ func (c *cluster) start(t *testing.T, pod, group string, flags ...string) {
 		"--object-store-memory=80000000", "--node-ip-address=" + ownAddress(t)}, flags...)
 	cmd := exec.CommandContext(t.Context(), filepath.Join(rayBin(t), "ray"), args...)
 	cmd.Env = slices.Concat(c.env, []string{"RAY_CLOUD_INSTANCE_ID=" + pod, "RAY_NODE_TYPE_NAME=" + group})
-	// Not a pipe, because the processes keep it open.
+	// The output goes to a file, because the processes would keep a pipe open.
 	out := filepath.Join(c.home, pod+".out")
 	f, err := os.Create(out)
 	if err != nil {

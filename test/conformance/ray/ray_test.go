@@ -92,7 +92,7 @@ func TestClient(t *testing.T) {
 		return cmp.Diff(demand.State{}, s)
 	})
 	ray.record(t, "drained")
-	// A preempted node ends with its work, before the deadline.
+	// A preempted node exits as soon as its work ends, even before the deadline.
 	stop()
 	within(t, "the preempted node to end", func() string {
 		s := status(t, head)
@@ -189,7 +189,8 @@ func TestToken(t *testing.T) {
 	}
 }
 
-// KubeRay starts the workers that share GPUs with none. The variable is that of capmgr's webhook.
+// KubeRay starts workers that share GPUs with zero GPUs. capmgr's webhook corrects that with the variable that this
+// test sets.
 func TestSharedGPUs(t *testing.T) {
 	ray := startHead(t)
 	ray.env = append(ray.env, `RAY_OVERRIDE_RESOURCES={"GPU": 2}`)

@@ -23,7 +23,8 @@ var (
 	source   = flag.String("source", "../../..", "directory with the files of the version for -record")
 )
 
-// TestNames: the Go names and keys in api, the fields of JSON, the reasons and the metrics of each version still exist.
+// TestNames checks that the Go names and keys in api, the JSON fields, the reasons and the metrics of each released
+// version still exist.
 func TestNames(t *testing.T) {
 	if *recorded != "" {
 		text := strings.Join(sets.List(namesIn(t, *source)), "\n") + "\n"

@@ -74,7 +74,8 @@ func newScheme(t *testing.T) *runtime.Scheme {
 	return s
 }
 
-// upgrade returns what the current manager sees of a state.yaml, and the configuration of its executor.
+// upgrade returns the cluster in a state.yaml as the current manager sees it, and the configuration of the manager's
+// executor.
 func upgrade(t *testing.T, path string) (*simulate.World, execute.Config) {
 	t.Helper()
 	loaded, err := config.Decode([]byte(read(t, filepath.Join(filepath.Dir(path), "config-eks.yaml"))))
@@ -105,10 +106,10 @@ func upgrade(t *testing.T, path string) (*simulate.World, execute.Config) {
 
 func TestConfigurationsAreValid(t *testing.T) {
 	forEach(t, "config-*.yaml", func(t *testing.T, path string) {
-		loaded, err := v1alpha1.Load(path) //nolint:staticcheck // as a program for that version does
+		loaded, err := v1alpha1.Load(path) //nolint:staticcheck // A program that was written for that version calls Load.
 		check(t, err)
 		s := loaded.Queues["team-a"].Scaling
-		if former := s.Ladder; len(s.NodeGroups) == 0 || !slices.Equal(s.NodeGroups, former) { //nolint:staticcheck // too
+		if former := s.Ladder; len(s.NodeGroups) == 0 || !slices.Equal(s.NodeGroups, former) { //nolint:staticcheck // It also reads the deprecated field.
 			t.Errorf("team-a has the node groups %v, and %v in the former field", s.NodeGroups, former)
 		}
 	})
@@ -210,7 +211,7 @@ func TestSavedStateIsRead(t *testing.T) {
 func TestSavedStateLosesNothing(t *testing.T) {
 	forEach(t, "state.yaml", func(t *testing.T, path string) {
 		if filepath.Dir(path) == "c3e290f" {
-			return // it had another format, and there is no rollback to it
+			return // That version had another format, and a rollback to it is not supported.
 		}
 		_, c := upgrade(t, path)
 		stored := &corev1.ConfigMap{}
@@ -222,7 +223,7 @@ func TestSavedStateLosesNothing(t *testing.T) {
 		var want, got any
 		check(t, json.Unmarshal([]byte(stored.Data["state.json"]), &want))
 		check(t, json.Unmarshal([]byte(text), &got))
-		if !equality.Semantic.DeepDerivative(want, got) { // which allows further fields
+		if !equality.Semantic.DeepDerivative(want, got) { // DeepDerivative allows additional fields.
 			t.Errorf("(-stored +written again):\n%s", cmp.Diff(want, got))
 		}
 	})

@@ -18,7 +18,7 @@ import (
 // and nodes.
 type cluster struct {
 	*stack.Stack
-	dashboards *fakedashboard.Server // of the Ray heads
+	dashboards *fakedashboard.Server // dashboards stands in for the dashboards of the Ray heads.
 }
 
 // startCluster starts a cluster. Some manifests are applied before the manager starts.

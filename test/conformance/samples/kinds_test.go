@@ -38,8 +38,8 @@ const (
 	spark    = "github.com/kubeflow/spark-operator/v2"
 )
 
-// ofDocumentation has a manifest of the documentation of each kind. Of a page of Markdown, it is the first block of
-// YAML.
+// ofDocumentation lists a manifest from the documentation of each kind. For a Markdown page, the manifest is its first
+// YAML block.
 var ofDocumentation = []struct {
 	module string
 	files  []string // the workload first
@@ -78,7 +78,7 @@ var podsOfKAIExamples = map[string]int{
 	"examples/time-based-fairshare/two-queue-oscillation/jobs.yaml": 2,
 }
 
-// workloadSample is some manifests that are applied in a namespace of their own.
+// workloadSample is a set of manifests that are applied in their own namespace.
 type workloadSample struct {
 	name      string
 	namespace string
@@ -86,8 +86,8 @@ type workloadSample struct {
 	pods      int
 }
 
-// TestKinds applies the examples of KAI Scheduler as they are, and a manifest of each kind with the scheduler's name
-// and a queue. The CustomResourceDefinitions of the operators are installed when capmgr runs already.
+// TestKinds applies KAI Scheduler's examples unchanged, and a manifest of each kind with a scheduler name and a queue
+// added. The CustomResourceDefinitions of the operators are installed while capmgr is already running.
 func TestKinds(t *testing.T) {
 	if os.Getenv("CAPMGR_SAMPLES") == "" {
 		t.Skip("requires a control plane of its own: run make test-samples")

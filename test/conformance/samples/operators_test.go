@@ -19,8 +19,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// operator creates for one object what the operator of its kind creates, with the same owner references and labels.
-// The controllers of Kubernetes do the rest. Building six operators would take longer than all other tests.
+// operator stands in for the operator of one object. It creates the same objects as the real operator, with the same
+// owner references and labels, and the Kubernetes controllers do the rest. Building six real operators would take
+// longer than all other tests.
 type operator struct {
 	client.Client
 	documents []*unstructured.Unstructured // of the sample
@@ -73,7 +74,7 @@ func decodeSpec[T any](value any) (spec T, err error) {
 	return spec, err
 }
 
-// kubeflowJob is Kubeflow's training operator 1.9 and, for an MPIJob, its MPI operator 0.6.
+// kubeflowJob imitates Kubeflow's training operator 1.9 or, for an MPIJob, its MPI operator 0.6.
 func (o operator) kubeflowJob(ctx context.Context, u *unstructured.Unstructured) error {
 	field := map[string]string{
 		"PyTorchJob": "pytorch", "TFJob": "tf", "JAXJob": "jax", "XGBoostJob": "xgb", "MPIJob": "mpi",
@@ -119,7 +120,7 @@ func withRestartPolicy(spec batchv1.JobSpec) batchv1.JobSpec {
 	return spec
 }
 
-// jobSet is the controller of JobSet 0.12. With InOrder, it creates Jobs when those before them are ready.
+// jobSet imitates the controller of JobSet 0.12. With InOrder, it creates each Job when the earlier Jobs are ready.
 func (o operator) jobSet(ctx context.Context, u *unstructured.Unstructured) error {
 	spec, err := decodeSpec[struct {
 		StartupPolicy  struct{ StartupPolicyOrder string }
@@ -153,8 +154,8 @@ func (o operator) jobSet(ctx context.Context, u *unstructured.Unstructured) erro
 	return nil
 }
 
-// leaderWorkerSet is the controller of LeaderWorkerSet 0.10: a StatefulSet of leaders, each of which owns one of
-// workers.
+// leaderWorkerSet imitates the controller of LeaderWorkerSet 0.10. It creates a StatefulSet of leaders, and each leader
+// owns a StatefulSet of workers.
 func (o operator) leaderWorkerSet(ctx context.Context, u *unstructured.Unstructured) error {
 	spec, err := decodeSpec[struct {
 		Replicas             int32
@@ -190,7 +191,8 @@ func (o operator) leaderWorkerSet(ctx context.Context, u *unstructured.Unstructu
 	return nil
 }
 
-// sparkApplication is the Spark operator 2.6, which creates the driver, and the driver, which creates the executors.
+// sparkApplication imitates the Spark operator 2.6, which creates the driver. It also imitates the driver, which
+// creates the executors.
 func (o operator) sparkApplication(ctx context.Context, u *unstructured.Unstructured) error {
 	type role struct {
 		Instances     int

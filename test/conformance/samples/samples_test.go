@@ -1,5 +1,5 @@
-// Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares what becomes of them
-// with docs/samples.md.
+// Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares the results with
+// docs/samples.md.
 package samples
 
 import (
@@ -31,13 +31,13 @@ var update = flag.Bool("update", false, "update the table in docs/samples.md")
 
 // sample is a manifest of KubeRay with a Ray workload.
 type sample struct {
-	path      string // in the directory of the samples
+	path      string // path is relative to the directory of the samples.
 	file      string
 	namespace string
-	verb      string // of kubectl: "create" if the API server generates the name
-	rayJob    string // name of its RayJob, or the beginning of it
+	verb      string // verb is the kubectl command. It is "create" if the API server generates the name.
+	rayJob    string // rayJob is the name of the sample's RayJob, or a prefix of that name.
 
-	workload string // as `capmgr explain` takes it, such as rayjob/nightly; "" if the API server refuses it
+	workload string // workload is the argument for `capmgr explain`, such as rayjob/nightly. It is empty if the API server refuses it.
 	refused  string // what kubectl says about objects that the API server refuses
 	outcome  outcome
 }
@@ -171,11 +171,11 @@ func refusal(text string) string {
 	return strings.Join(slices.Compact(reasons), "; ")
 }
 
-// patience is how long no sample may start before the test assumes that the others will not. It is long, because other
-// tests and builds may run at the same time.
+// patience is how long the test waits for another sample to start before it gives up on the remaining ones. It is long,
+// because other tests and builds may run at the same time.
 const patience = 2 * time.Minute
 
-// awaitRunning waits until all samples run that are documented to.
+// awaitRunning waits for all samples that the documentation lists as running.
 func (c *cluster) awaitRunning(t *testing.T, samples []*sample, documented string) {
 	t.Helper()
 	for last := time.Now(); time.Since(last) < patience; {
@@ -210,8 +210,9 @@ func runs(rc *rayv1.RayCluster) bool {
 	return err == nil && v.Reason == plan.Running && rc.Status.State == rayv1.Ready //nolint:staticcheck // RayJobs still use this field
 }
 
-// explain sets the outcome of the samples that do not run to what `capmgr explain` says. It asks again until that is
-// what is documented, but not for long: capmgr says after 20 seconds that pods are missing.
+// explain sets the outcome of each sample that does not run to the output of `capmgr explain`. It retries until the
+// output matches the documentation. It does not have to retry for long, because capmgr reports missing pods after 20
+// seconds.
 func (c *cluster) explain(t *testing.T, samples []*sample, documented string) {
 	t.Helper()
 	for start := time.Now(); ; {
@@ -242,7 +243,7 @@ var (
 	explanation = regexp.MustCompile(`(?m)^  ([A-Z]\w+) +(.*)$`)
 	nextStep    = regexp.MustCompile(`(?m)^  Next step +(.*)$`)
 	nextClause  = regexp.MustCompile(`;\n +`)
-	// generated is the end of names that KubeRay or the API server generates.
+	// generated matches the suffix of a name that KubeRay or the API server has generated.
 	generated = regexp.MustCompile(`-[bcdfghjklmnpqrstvwxz2456789]{5}\b`)
 )
 

@@ -54,7 +54,8 @@ func (s *suite) build(t *testing.T) {
 // testFunction matches the declaration of a test.
 var testFunction = regexp.MustCompile(`(?m)^func (Test\w+)\(t \*testing\.T\)`)
 
-// checkListed fails if suite_test.go does not call a test of a file, so that only suite.yaml leaves tests out.
+// checkListed fails if a file has a test that suite_test.go does not call. That way, tests can be left out only in
+// suite.yaml.
 func (s *suite) checkListed(t *testing.T, source string, text []byte) {
 	t.Helper()
 	list, err := os.ReadFile(filepath.Join("testdata", s.name, "suite_test.go"))
@@ -69,7 +70,7 @@ func (s *suite) checkListed(t *testing.T, source string, text []byte) {
 // ordered matches outermost containers of Ginkgo, which skip their remaining specs after a failure.
 var ordered = regexp.MustCompile(`(?m)^(\treturn|var _ =) Describe\(.* Ordered,`)
 
-// hasExpectations matches the names of functions that are tests, and no helpers.
+// hasExpectations matches the names of functions that are tests rather than helpers.
 var hasExpectations = regexp.MustCompile(`^([Tt]est|Describe)[A-Z]`)
 
 // add copies a file without the functions that capmgr.go in the target directory declares.

@@ -40,7 +40,7 @@ func start(t *testing.T, s *suite, p part, o stack.Options) *cluster {
 	mux := http.NewServeMux()
 	server := httptest.NewServer(mux)
 	t.Cleanup(server.Close)
-	// No Ray head runs: connections to one end here.
+	// No Ray head runs, so connections to a head go to this server instead.
 	o.KubeRay.Dashboards, o.Proxy = server.URL, "socks5://"+server.Listener.Addr().String()
 	o.FeatureGates, o.APIs = []string{"GenericWorkload"}, []string{"scheduling.k8s.io/v1beta1"}
 	c := &cluster{control: server.URL}

@@ -24,7 +24,7 @@ type spec struct {
 	} `json:"Failure"`
 }
 
-// name returns what patterns are compared with.
+// name returns the text that patterns are matched against.
 func (s spec) name() string {
 	texts := append(slices.Clone(s.Containers), s.Text)
 	return strings.Join(slices.DeleteFunc(texts, func(text string) bool { return text == "" }), " ")

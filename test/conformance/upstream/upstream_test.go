@@ -24,24 +24,24 @@ var (
 // suite is the content of suite.yaml. Tests are named by the patterns of Ginkgo or of go test.
 type suite struct {
 	Module    string      `json:"module"`
-	Directory string      `json:"directory"` // in the module
-	Files     []string    `json:"files"`     // patterns in the directory
+	Directory string      `json:"directory"` // Directory is relative to the module.
+	Files     []string    `json:"files"`     // Files are patterns in that directory.
 	Ginkgo    bool        `json:"ginkgo"`
 	Args      []string    `json:"args"`
 	Short     []string    `json:"short"` // the tests that run with -short
-	Parts     []part      `json:"parts"` // a test belongs to the first one that names it, or else to the part main
+	Parts     []part      `json:"parts"` // A test belongs to the first part that names it, or else to the part main.
 	Excluded  []exclusion `json:"excluded"`
 
 	name    string
 	sources string // directory of the module
 	program string
-	specs   []string // of Ginkgo: the names of all tests
+	specs   []string // specs has the names of all Ginkgo tests.
 }
 
-// part is some tests that have a cluster of their own.
+// part is a set of tests that get their own cluster.
 type part struct {
 	Name    string   `json:"name"`
-	Tests   []string `json:"tests"`   // none: all
+	Tests   []string `json:"tests"`   // An empty list means all tests.
 	Objects string   `json:"objects"` // a file that is applied after cluster.yaml
 	Wait    string   `json:"wait"`    // replaces -upstream.wait
 	KubeRay bool     `json:"kubeRay"` // the operator runs
@@ -49,11 +49,11 @@ type part struct {
 	skipped []string // the excluded tests, and those of earlier parts
 }
 
-// exclusion is some tests that cannot apply to capmgr.
+// exclusion is a set of tests that cannot apply to capmgr.
 type exclusion struct {
-	Rule   string   `json:"rule"`   // of capmgr, which forbids what they expect
-	Needs  string   `json:"needs"`  // instead of a rule: the component that they test, or cannot run without
-	Reason string   `json:"reason"` // what they expect
+	Rule   string   `json:"rule"`   // Rule is the rule of capmgr that forbids what the tests expect.
+	Needs  string   `json:"needs"`  // Needs replaces Rule. It names a component that the tests cover or require.
+	Reason string   `json:"reason"` // Reason says what the tests expect.
 	Tests  []string `json:"tests"`
 }
 

@@ -1,4 +1,4 @@
-// Command pause holds the namespaces of a pod and waits for its end.
+// Command pause keeps the namespaces of a pod alive until the pod ends.
 package main
 
 import (

@@ -16,7 +16,7 @@ func TestDRA(t *testing.T) {
 func run(c ktesting.TContext, _ string) {
 	createNodes(c)
 	runSubTest(c, "PerDeviceNodeSelection", testPerDeviceNodeSelection)
-	runSubTest(c, "Scoring", testPrioritizedListScoring) // the name becomes part of that of a driver
+	runSubTest(c, "Scoring", testPrioritizedListScoring) // The name of the subtest becomes part of a driver name.
 	runSubTest(c, "ExplicitExtendedResource", func(c ktesting.TContext) { testExtendedResource(c, true, true) })
 	runSubTest(c, "ImplicitExtendedResource", func(c ktesting.TContext) { testExtendedResource(c, true, false) })
 	runSubTest(c, "UsesAllResources", testUsesAllResources)

@@ -1,4 +1,5 @@
-// Package framework has what the tests use of Kubernetes' package, without an API server of its own.
+// Package framework provides the parts of the Kubernetes package of the same name that the tests use. It starts no API
+// server of its own.
 package framework
 
 import (

@@ -34,8 +34,9 @@ func createPodWithGpuClaim(
 	return p
 }
 
-// CreatePreemptiblePriorityClass takes the priority of pods without a class, instead of a random one below 100. For
-// such a pod, capmgr would preempt work with a lower one, and never relocate work with a higher one.
+// CreatePreemptiblePriorityClass uses the same priority as pods without a class, instead of a random priority below
+// 100. Otherwise, capmgr would preempt a workload with a lower priority for such a pod, and would never relocate a
+// workload with a higher one.
 func CreatePreemptiblePriorityClass(ctx context.Context, c *kubernetes.Clientset) (string, error) {
 	class := CreatePriorityClass(rand.String(10), 50)
 	_, err := c.SchedulingV1().PriorityClasses().Create(ctx, class, metav1.CreateOptions{})
