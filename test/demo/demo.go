@@ -28,7 +28,7 @@ type demo struct {
 	reporter *reporter
 	recorder *stack.Recorder
 
-	dashboards fakedashboard.Client // of the Ray heads
+	dashboards fakedashboard.Client // dashboards talks to the dashboards of the Ray heads.
 }
 
 func newDemo(s *stack.Stack, t *reporter, dashboards fakedashboard.Client) *demo {
@@ -43,7 +43,7 @@ func (d *demo) run(ctx context.Context) {
 		name string
 		run  func(context.Context) error
 	}{
-		{"", func(ctx context.Context) error { return d.start(ctx, watch) }}, // the report of this step has begun
+		{"", func(ctx context.Context) error { return d.start(ctx, watch) }}, // The report for this step has already begun.
 		{"Run the KAI sample of KubeRay on existing nodes", d.sample},
 		{"Launch four GPU nodes for RayCluster train", d.train},
 		{"Explain why RayCluster too-big exceeds the limit of its queue", d.exceedLimit},

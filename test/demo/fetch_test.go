@@ -60,7 +60,7 @@ func TestFetch(t *testing.T) {
 			defer mirror.Close()
 			dir, files := t.TempDir(), programs("", c.installed)
 			files["fetch.sh"] = &fstest.MapFile{Data: script}
-			// as without a network
+			// This fails as it would without a network.
 			files["micromamba"] = &fstest.MapFile{Data: []byte("#!/bin/sh\nexit 1\n"), Mode: 0o755}
 			files["kubernetes.sha512"] = &fstest.MapFile{
 				Data: fmt.Appendf(nil, "%x  %s\n", sha512.Sum512(release.Bytes()), file),

@@ -51,7 +51,8 @@ Stop it with: make demo-down
 	return nil
 }
 
-// publishConfiguration writes the file of the manager, which is not a pod here, to where commands look for it.
+// publishConfiguration writes the manager's configuration to the place where the commands look for it. That is needed
+// because the manager does not run as a pod here.
 func publishConfiguration(ctx context.Context, s *stack.Stack) error {
 	manifest, err := s.Kubectl(ctx, nil, "create", "configmap", "capmgr-config", "--namespace=capmgr-system",
 		"--from-file=config.yaml="+s.ConfigPath(), "--dry-run=client", "--output=yaml")

@@ -35,7 +35,7 @@ func TestHandOver(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Without a Lease, because a manager exits if it cannot renew one on a busy machine.
+	// The manager runs without a Lease, because it would exit if a busy machine kept it from renewing one.
 	address := "127.0.0.1:" + strconv.Itoa(port)
 	manager, err := s.LaunchProgram(ctx, stack.ManagerProcess, filepath.Join(s.Root, "_output", "bin", "capmgr"),
 		"--leader-elect=false", "--ui-bind-address="+address)
@@ -53,7 +53,7 @@ func TestHandOver(t *testing.T) {
 			cmd.Dir = s.Root
 			cmd.Env = []string{"PATH=/usr/bin:/bin", "HOME=" + s.Dir, "CAPMGR_KUBECONFIG=" + s.Kubeconfig}
 			out, err := cmd.CombinedOutput()
-			// capmgr tells with 1 and 2 that something waits.
+			// capmgr exits with 1 or 2 to report that something is waiting.
 			return err == nil || strings.Contains(script, "capmgr ") &&
 				cmd.ProcessState.ExitCode() <= 2, string(out), nil
 		})
@@ -61,7 +61,7 @@ func TestHandOver(t *testing.T) {
 			t.Fatalf("%s: %v", script, err)
 		}
 	}
-	// as after the steps
+	// This is the state after the steps of the demo.
 	run(`_output/bin/capmgr status --kubeconfig "$CAPMGR_KUBECONFIG" --manager-address ` + address)
 
 	var out strings.Builder

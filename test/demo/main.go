@@ -30,7 +30,7 @@ type options struct {
 }
 
 func main() {
-	ctrl.SetLogger(logr.Discard()) // of the clients
+	ctrl.SetLogger(logr.Discard()) // This silences the log of the clients.
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	o := options{}
 	cmd := &cobra.Command{

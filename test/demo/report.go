@@ -18,7 +18,7 @@ type step struct {
 	Name         string        `json:"name"`
 	Passed       bool          `json:"passed"`
 	Seconds      float64       `json:"seconds"`
-	Expected     string        `json:"expected,omitempty"` // of the check that failed
+	Expected     string        `json:"expected,omitempty"` // Expected comes from the check that failed.
 	Seen         string        `json:"seen,omitempty"`
 	Measurements []measurement `json:"measurements,omitempty"`
 
