@@ -17,10 +17,10 @@ type Command struct {
 	Line    int
 	Section string
 	Text    string
-	Output  string // that the page shows; "" if it shows none
+	Output  string // Output is what the page shows as the command's output. It may be empty.
 }
 
-// Commands returns the commands in blocks of the language sh. The block text directly after such a block is the output
+// Commands returns the commands in the page's sh blocks. A text block that directly follows such a block is the output
 // of its last command.
 func (p *Page) Commands() []Command {
 	var out []Command
@@ -37,8 +37,8 @@ func (p *Page) Commands() []Command {
 
 var hereDocument = regexp.MustCompile(`<<(\w+)`)
 
-// split returns the commands of a block. A line ends a command unless it ends in a backslash or a pipe, or begins a
-// here-document.
+// split returns the commands in a block. Each line ends a command, unless the line ends in a backslash or a pipe, or
+// begins a here-document.
 func (p *Page) split(b Block) (out []Command) {
 	text, end := "", "" // end is the last line of the here-document
 	for k, line := range strings.Split(b.Text, "\n") {
@@ -65,8 +65,9 @@ func (p *Page) split(b Block) (out []Command) {
 	return out
 }
 
-// Run runs the command with bash. If the page shows its output, or if it is `capmgr explain`, it only reads, and is
-// repeated until it succeeds with this output or ctx ends: a person is slower than this program.
+// Run runs the command with bash. If the page shows the command's output, or if the command is `capmgr explain`, it is
+// assumed to be read-only. Run then repeats it until it succeeds with that output or ctx ends, because the cluster
+// needs time that a human reader would give it anyway.
 func (c Command) Run(ctx context.Context, dir string, env []string) error {
 	repeat := c.Output != "" || strings.HasPrefix(c.Text, "capmgr explain ")
 	tick := time.NewTicker(200 * time.Millisecond)
@@ -100,7 +101,7 @@ func (c Command) runOnce(ctx context.Context, dir string, env []string) (string,
 	var out, problems bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &problems
 	err := cmd.Run()
-	// capmgr ends with status 1 to say something, such as that a plan has steps, and with 255 after an error.
+	// capmgr exits with 1 to report a result, such as that a plan has steps. It exits with 255 after an error.
 	exit := new(exec.ExitError)
 	if errors.As(err, &exit) && exit.ExitCode() == 1 && strings.HasPrefix(c.Text, "capmgr ") {
 		err = nil

@@ -46,9 +46,10 @@ func TestSectionsAreFollowed(t *testing.T) {
 	}
 }
 
-// TestBlocksHaveLanguages: a command in a block without a language would not be tested.
+// TestBlocksHaveLanguages checks that every code block names its language. A command in any other block would not be
+// tested.
 func TestBlocksHaveLanguages(t *testing.T) {
-	// the test of a page with console blocks runs these
+	// A page with console blocks has its own test that runs them.
 	known := []string{"sh", "text", "yaml", "hcl", "mermaid", "console"}
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {

@@ -10,15 +10,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
-// TestConfigurationExamples checks the YAML blocks that are a configuration or a part of one. Those of other objects
-// have an apiVersion of their own.
+// TestConfigurationExamples checks the YAML blocks that contain a configuration or a part of one. Blocks with other
+// objects are recognized by their apiVersion.
 func TestConfigurationExamples(t *testing.T) {
 	const head = "apiVersion: " + v1alpha1.ConfigurationAPIVersion + "\nkind: " + v1alpha1.ConfigurationKind + "\n"
 	count := 0
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {
 			text := b.Text
-			if _, overrides, isValues := strings.Cut(text, "configOverrides:\n  "); isValues { // of the chart
+			if _, overrides, isValues := strings.Cut(text, "configOverrides:\n  "); isValues { // The block has values for the chart.
 				text = strings.ReplaceAll(overrides, "\n  ", "\n")
 			}
 			if !strings.HasPrefix(text, "apiVersion:") {

@@ -1,5 +1,5 @@
 // Package docs reads the Markdown pages of this repository. Its tests check the links and run the commands that need no
-// cluster; those in test/e2e and test/kind run the others.
+// cluster. The tests in test/e2e and test/kind run the other commands.
 package docs
 
 import (
@@ -14,9 +14,9 @@ import (
 
 // Page is a Markdown file.
 type Page struct {
-	Path     string // from the root of the repository, with slashes
+	Path     string // Path is relative to the root of the repository, and uses slashes.
 	Headings []string
-	Anchors  map[string]bool // of the headings, as on GitHub
+	Anchors  map[string]bool // Anchors has the anchors that GitHub gives to the headings.
 	Links    []Link
 	Blocks   []Block
 }
@@ -29,11 +29,11 @@ type Link struct {
 
 // Block is a fenced code block.
 type Block struct {
-	Line     int    // of its first line of code
-	Section  string // the heading above it
+	Line     int    // Line is the number of the first line of code.
+	Section  string // Section is the heading above the block.
 	Language string
 	Text     string
-	Follows  bool // directly after another block
+	Follows  bool // Follows is true if the block comes directly after another block.
 }
 
 // ReadPages returns all pages in the directory root, except for those in hidden directories and build outputs.
@@ -70,7 +70,7 @@ var (
 )
 
 func parse(path, text string) *Page {
-	// A comment has no effect, but keeps its lines.
+	// Remove comments, but keep their line breaks so that line numbers stay correct.
 	text = comment.ReplaceAllStringFunc(text, func(c string) string {
 		return strings.Repeat("\n", strings.Count(c, "\n"))
 	})

@@ -5,7 +5,7 @@ import "regexp"
 // Place is the test that runs a command.
 type Place string
 
-// Places.
+// These are the tests that can run a command.
 const (
 	Playground   Place = "TestPlaygroundProgram in pkg/cli/admin"
 	Offline      Place = "TestDocumentedCommands in pkg/cli/admin" // no cluster
@@ -21,10 +21,10 @@ const (
 
 // rules say where commands run. The first one that matches applies.
 var rules = []struct {
-	page    string // "" for all
-	command string // regular expression for its beginning
+	page    string // An empty page matches all pages.
+	command string // command is a regular expression for the beginning of the command.
 	place   Place
-	reason  string // for Nowhere
+	reason  string // reason is required if the place is Nowhere.
 }{
 	{"", `make |go `, Nowhere, "CI runs the targets of the Makefile"},
 	{"", `git clone `, Nowhere, "needs the Internet"},
