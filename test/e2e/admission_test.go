@@ -30,10 +30,10 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// Users of testdata/others.yaml, and controllers.
+// These are the users in testdata/others.yaml, and some controllers.
 const (
 	admin       = "root" // a cluster administrator
-	member      = "dev"  // of a team, with the role edit in the namespace team
+	member      = "dev"  // a team member with the role edit in the namespace team
 	kubeRay     = "system:serviceaccount:ray:kuberay-operator"
 	replicaSets = "system:serviceaccount:kube-system:replicaset-controller"
 	daemonSets  = "system:serviceaccount:kube-system:daemon-set-controller"
@@ -45,7 +45,7 @@ const (
 var otherWork = []struct {
 	title, user string
 	object      client.Object
-	breaksRules bool // of docs/tenancy.md
+	breaksRules bool // The request breaks the rules in docs/tenancy.md.
 }{
 	{"the device plugin, installed as in NVIDIA's README", admin, devicePlugin(), false},
 	{"its pods", daemonSets, devicePluginPod(), false},
@@ -108,8 +108,8 @@ var otherWork = []struct {
 		gpuPod("team", func(p *corev1.Pod) { p.Spec.SchedulerName, p.Spec.NodeName = "capmgr", "gpu-1" }), true},
 }
 
-// TestAdmissionOfOtherWork: installing the chart refuses nothing that was allowed before, also while no pod of capmgr
-// runs. What breaks the rules for teams is reported, and refused with policies.enforce.
+// TestAdmissionOfOtherWork checks that installing the chart refuses nothing that was allowed before, even while no
+// capmgr pod runs. Requests that break the rules for teams get a warning, and are refused only with policies.enforce.
 func TestAdmissionOfOtherWork(t *testing.T) {
 	t.Parallel()
 	b := startControlPlane(t)
@@ -361,8 +361,8 @@ func rayClusterWithGroupClass(class string) *rayv1.RayCluster {
 	return rc
 }
 
-// cronJobInQueue returns a CronJob with the label of its queue in all places where the option includeTemplates of
-// kustomize writes it.
+// cronJobInQueue returns a CronJob that has the queue label everywhere that kustomize's option includeTemplates would
+// write it.
 func cronJobInQueue(queue string) *batchv1.CronJob {
 	labels := map[string]string{v1alpha1.QueueLabel: queue}
 	c := &batchv1.CronJob{ObjectMeta: objectMeta("team", "new")}

@@ -477,7 +477,7 @@ func (b *autoscalerEnv) signalsOnlyPlannedPods(t *testing.T) {
 	b.create(t, urgent)
 	b.waitForReady(t, "unschedulable", "urgent", time.Minute)
 	b.checkBoundPods(t, "unschedulable", "urgent", 3)
-	// suspended, so it has no pods
+	// The gang is suspended, so it has no pods.
 	b.waitForReason(t, "unschedulable", "unschedulable", 20*time.Second, plan.WaitingForQuota)
 
 	if n := b.karpenter.RequestedNodes("unschedulable"); n != 2 {

@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/config"
 )
 
-// TestChartConfiguration checks the configuration that the chart makes of its values.
+// TestChartConfiguration checks the configuration that the chart renders from its values.
 func TestChartConfiguration(t *testing.T) {
 	t.Parallel()
 	bin, _ := outputDirs(t)
@@ -65,7 +65,7 @@ func TestChartConfiguration(t *testing.T) {
 		}
 	}
 
-	// The schemas accept what users of all versions wrote.
+	// The schemas must accept the files that users of every released version wrote.
 	values, _ := filepath.Glob("../conformance/releases/*/values.yaml")
 	for _, path := range values {
 		configOf("--values=" + path)

@@ -84,7 +84,7 @@ func TestPlanAndExplain(t *testing.T) {
 	})
 	s.runCapmgr(t, 1, []string{"It would start in", "pod/default/later: WaitingForNodes", "1 x commands", "$1.006/h"},
 		"plan", "--manager-address="+manager.UI, "-f", "testdata/later.yaml")
-	// The manager has to survive it for all that follows.
+	// The manager must survive this object, or the rest of the test fails.
 	s.runCapmgr(t, 255, []string{"typo: spec.parallelism: a workload may have at most 10000 pods; got 1000000"},
 		"plan", "--manager-address="+manager.UI, "-f", "testdata/typo.yaml")
 	explanation := s.runCapmgr(t, 0, []string{"Running", "3 pods", "commands", "2.01"}, "explain", "raycluster/wanted")

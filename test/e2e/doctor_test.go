@@ -90,7 +90,7 @@ func TestDoctor(t *testing.T) {
 	})
 }
 
-// missingFindings returns the expected texts that no finding with a remedy has.
+// missingFindings returns the expected texts that do not appear in any finding with a remedy.
 func missingFindings(expected []string, r doctor.Report) []string {
 	return slices.DeleteFunc(slices.Clone(expected), func(text string) bool {
 		return slices.ContainsFunc(r.Findings, func(f doctor.Finding) bool {
@@ -99,7 +99,8 @@ func missingFindings(expected []string, r doctor.Report) []string {
 	})
 }
 
-// startGuideEnv starts a cluster with deploy/kind, without a manager, and does what the guides require besides.
+// startGuideEnv starts a cluster with deploy/kind but without a manager, and performs the additional steps that the
+// guides require.
 func startGuideEnv(t *testing.T) *testEnv {
 	t.Helper()
 	aws := stack.AWSConfig()

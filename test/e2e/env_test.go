@@ -37,12 +37,12 @@ import (
 
 // TestMain stops the shared clusters, and fails if a process is still running.
 func TestMain(m *testing.M) {
-	// The tests mostly wait for controllers, so more of them than processors run at once. The flag -parallel overrides
-	// it.
+	// The tests mostly wait for controllers, so more of them run at once than there are processors. The flag -parallel
+	// overrides this number.
 	if err := flag.Set("test.parallel", "12"); err != nil {
 		panic(err)
 	}
-	ctrl.SetLogger(logr.Discard()) // of the clients that tests make
+	ctrl.SetLogger(logr.Discard()) // This silences the log of the clients that tests create.
 	code := m.Run()
 	err := errors.Join(shared.stop(), stopSharedRayEnv(), runningChildren())
 	if err == nil {
@@ -104,7 +104,7 @@ func kubernetesMinor(t *testing.T) int {
 type testEnv struct {
 	*stack.Stack
 	recorder *stack.Recorder
-	end      context.CancelFunc // of the recorder's watch
+	end      context.CancelFunc // end stops the recorder's watch.
 }
 
 // startMutex serializes the start of clusters, which needs all processors.
@@ -145,7 +145,7 @@ func startEnv(ctx context.Context, dir, testdata string, o stack.Options) (*test
 	return c, nil
 }
 
-// bootDelays are those of nodes that are usable about three seconds after their launch.
+// bootDelays returns delays with which nodes are usable about three seconds after their launch.
 func bootDelays() fakeaws.Delays {
 	return fakeaws.Delays{
 		Launch: fakeaws.For(500 * time.Millisecond), Ready: fakeaws.For(time.Second), GPU: fakeaws.For(time.Second),
@@ -333,8 +333,8 @@ func (s *testEnv) managerLogs() []string {
 // loadFactor is how much slower than on an idle machine tests may be. Other tests and builds run at the same time.
 const loadFactor = 5
 
-// eventually polls until check returns true, and fails the test with the last state after loadFactor times the timeout,
-// which is that of an idle machine. Errors are retried, because some tests stop the API server.
+// eventually polls until check returns true. Pass the timeout that would be enough on an idle machine. After loadFactor
+// times that timeout, the test fails with the last state. Errors are retried, because some tests stop the API server.
 func eventually(
 	t *testing.T, timeout time.Duration, what string, check func(context.Context) (ok bool, state string, err error),
 ) {
@@ -669,8 +669,8 @@ func (s *testEnv) delayBoot(t *testing.T, group string, ready, gpu time.Duration
 	})
 }
 
-// holdGPUs keeps new nodes of a group, which have one GPU each, from advertising it until the returned function is
-// called. That does what the device plugin does. Until then, the nodes are booting.
+// holdGPUs keeps the new nodes of a group from advertising their single GPU, so that they count as booting. The
+// returned function advertises the GPUs, as the device plugin would.
 func (s *testEnv) holdGPUs(t *testing.T, group string) (release func()) {
 	t.Helper()
 	fault, err := s.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.NoGPUs, Group: group})

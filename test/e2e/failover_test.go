@@ -157,8 +157,8 @@ func TestPausedLeader(t *testing.T) {
 	s.checkSingleLaunch(t, "basic", 4)
 	s.checkBoundPods(t, "default", "failover", 5)
 
-	// The new leader is paused as well, so that there is something to do for the old one: terminate idle nodes, bind a
-	// pod and launch nodes. It ends before the lease of the new leader does.
+	// The new leader is paused as well, so that the old leader finds work to do: idle nodes to terminate, a pod to bind
+	// and nodes to launch. This pause ends before the new leader's lease expires.
 	sendSignal(t, s.Process(standby), syscall.SIGSTOP)
 	since := time.Now()
 	s.remove(t, gpuRayCluster("default", "failover", "basic", 4))
@@ -238,8 +238,8 @@ func sendSignal(t *testing.T, p *localcluster.Process, signal syscall.Signal) {
 	}
 }
 
-// checkNoChanges checks that the manager with a token has changed nothing in the cluster since a time, and no manager
-// anything in the cloud.
+// checkNoChanges checks that, since the given time, the manager with this token has changed nothing in the cluster, and
+// no manager has changed anything in the cloud.
 func (s *testEnv) checkNoChanges(t *testing.T, token string, since time.Time) {
 	t.Helper()
 	entries, err := s.audit()

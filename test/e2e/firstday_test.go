@@ -38,7 +38,7 @@ func TestFirstTeam(t *testing.T) {
 
 	create := strings.Fields("create queue nlp --gpus 8 --max-hourly-cost 0.5 --users nlp-team")
 	s.kubectl(t, "create", "clusterrole", "capmgr-queue-nlp", "--verb=get", "--resource=pods")
-	s.runCapmgr(t, 255, []string{`"capmgr-queue-nlp" already exists`}, create...) // and leaves no Queue behind
+	s.runCapmgr(t, 255, []string{`"capmgr-queue-nlp" already exists`}, create...) // The failed command must leave no Queue behind.
 	s.kubectl(t, "delete", "clusterrole", "capmgr-queue-nlp")
 	s.runCapmgr(t, 0, []string{"kind: Queue"}, append(create, "--dry-run=server")...)
 	s.runCapmgr(t, 0, []string{"queue/nlp created"}, create...)
@@ -67,7 +67,7 @@ func TestFirstTeam(t *testing.T) {
 	s.kubectl(t, "label", "raycluster/raycluster-kuberay", "kai.scheduler/queue=nlp")
 	shows("capmgr explain rc/raycluster-kuberay", "in queue nlp\n\n  Running")
 
-	// The recipe of the guide for EKS, with a file that has several objects.
+	// This is the recipe from the EKS guide, applied to a file with several objects.
 	shows("kubectl label --local -o json kai.scheduler/queue=nlp -f "+s.SamplePath("ray-job.sample.yaml")+
 		" | kubectl create --dry-run=server -f -", "configmap/ray-job-code-sample created")
 	s.kubectl(t, "create", "--dry-run=server", "--warnings-as-errors", "-f", filepath.Join(s.Root, "examples"))
@@ -102,7 +102,8 @@ func TestFirstTeam(t *testing.T) {
 	shows("capmgr create queue y --gpus 100 --parent research --dry-run=server", "cannot be guaranteed")
 }
 
-// publishConfig puts the configuration of the manager, which runs as a process, where the chart has it.
+// publishConfig stores the manager's configuration where the chart would put it. That is needed because the manager
+// runs as a local process.
 func (s *testEnv) publishConfig(t *testing.T) {
 	t.Helper()
 	s.kubectl(t, "-n", "capmgr-system", "delete", "configmap", "capmgr-config")

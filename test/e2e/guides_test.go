@@ -24,8 +24,8 @@ import (
 // gettingStarted is the page that has a cluster of its own.
 const gettingStarted = "docs/getting-started-eks.md"
 
-// TestGuides runs the commands of the documentation that need a cluster, and compares their output with the pages. The
-// cluster is that of deploy/eks, with stand-ins for what the pages expect besides.
+// TestGuides runs the commands in the documentation that need a cluster, and compares their output with the pages. The
+// cluster is set up from deploy/eks, with stand-ins for everything else that the pages expect.
 func TestGuides(t *testing.T) {
 	t.Parallel()
 	pages := documentedCommands(t, docs.Cluster)
@@ -65,7 +65,7 @@ func TestGettingStartedOnEKS(t *testing.T) {
 	if err != nil {
 		t.Fatalf("run eksctl.sh: %v", err)
 	}
-	// not five minutes
+	// Do not wait the default five minutes for the scale-down.
 	text = bytes.ReplaceAll(text, []byte("maxNodes: 4"), []byte("maxNodes: 4\n  scaleDownAfterIdle: 15s"))
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		t.Fatal(err)
@@ -75,7 +75,7 @@ func TestGettingStartedOnEKS(t *testing.T) {
 		t.Fatal(err)
 	}
 	aws := awsForEKS(config)
-	// enough to see the training wait
+	// These delays are long enough to see the training job wait.
 	aws.Delays.Ready, aws.Delays.GPU = fakeaws.For(5*time.Second), fakeaws.For(5*time.Second)
 
 	dashboards, err := fakedashboard.Start(t.Context())

@@ -82,7 +82,7 @@ func TestInstallation(t *testing.T) {
 	b.refuses(t, "without CRDs", append(environment, credentials...),
 		[]string{"Queue", "scheduling.run.ai/v2", "deploy/chart/crds"}, "run", "--config", kind)
 	b.kubectl(t, "apply", "--server-side", "--validate=strict", "-f", filepath.Join(b.root, "deploy", "chart", "crds"))
-	// kubectl wait fails without a status
+	// Poll, because kubectl wait fails if an object has no status yet.
 	eventually(t, time.Minute, "the CRDs to be established", func(ctx context.Context) (bool, string, error) {
 		out, err := b.Kubectl(ctx, nil, "wait", "--for=condition=Established",
 			"--timeout=1s", "crd/queues.scheduling.run.ai", "crd/capacityrequests.capmgr.io")
@@ -186,7 +186,7 @@ func (b *controlPlane) checkInstallation(t *testing.T, example string) {
 	b.install(t, values...)
 	b.kubectl(t, "apply", "--server-side", "--force-conflicts",
 		"--validate=strict", "-f", filepath.Join(dir, "queues.yaml"))
-	// The chart has no fields that the API server changes: installing it again has no effect.
+	// The API server changes none of the chart's fields, so installing the chart again must have no effect.
 	versions := func() string {
 		return b.kubectl(t, "get", served(t,
 			"roles,rolebindings,clusterroles,clusterrolebindings,services,configmaps,secrets,networkpolicies,"+

@@ -42,7 +42,7 @@ func TestAutoRepair(t *testing.T) {
 		GPUs: []v1alpha1.GPU{{UUID: "GPU-0", Model: "NVIDIA A10G", Problem: "XID 79"}}, Problem: "XID 79"}}
 	s.create(t, report)
 	s.waitForReplacement(t, train, node)
-	s.remove(t, report) // the garbage collector deletes those of the agent
+	s.remove(t, report) // The garbage collector deletes only the reports that the agent creates.
 }
 
 // waitForReplacement waits until the only worker of a RayCluster runs on another node, and the first one has been
@@ -61,7 +61,7 @@ func (s *testEnv) waitForReplacement(t *testing.T, rc *rayv1.RayCluster, node st
 			w.Spec.NodeName != node, fmt.Sprintf("%s on node %q", w.Status.Phase, w.Spec.NodeName), nil
 	})
 	s.remove(t, rc)
-	s.waitForEmptyGroup(t, rc.Namespace, time.Minute) // which checks who terminated the instances
+	s.waitForEmptyGroup(t, rc.Namespace, time.Minute) // This also checks who terminated the instances.
 	if l := s.groupHistory(t, rc.Namespace); len(l.instances) != 2 {
 		t.Errorf("%d instances were launched, want 2", len(l.instances))
 	}

@@ -20,7 +20,8 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-// TestMovingFromKAI follows docs/moving-from-kai.md there and back, while pods share GPUs. None of them may end.
+// TestMovingFromKAI follows docs/moving-from-kai.md to capmgr and back again, while pods share GPUs. None of these pods
+// may be stopped.
 func TestMovingFromKAI(t *testing.T) {
 	t.Parallel()
 	s, env := newKAIEnv(t)
@@ -43,7 +44,7 @@ func TestMovingFromKAI(t *testing.T) {
 	waiting := map[string]string{"chat": "", "eval": "", "notebook": "pending", "embed-0": "pending"}
 	s.awaitSharing(t, waiting, "a", "b", "c")
 	chat := s.podsOfAllNamespaces(t)["chat"].UID
-	must(run(commands[1], "n y y y y")) // no step is taken after a no
+	must(run(commands[1], "n y y y y")) // After the answer "no", no step is taken.
 	must(run(commands[0], ""))
 
 	if err := run(commands[1], "y y y y y"); err == nil || !strings.Contains(err.Error(), "pod/ml/notebook stays") {
@@ -113,8 +114,8 @@ func (s *testEnv) podsOfAllNamespaces(t *testing.T) map[string]*corev1.Pod {
 	return pods
 }
 
-// awaitSharing waits for the groups of reservation pods, and for the GPU that capmgr has given to each pod in the
-// namespace ml: that of a reservation pod, "own", or "" if KAI Scheduler has bound the pod.
+// awaitSharing waits for the groups of the reservation pods, and for the GPU that capmgr has given to each pod in the
+// namespace ml. The expected value is the GPU of a reservation pod, or "own", or "" if KAI Scheduler has bound the pod.
 func (s *testEnv) awaitSharing(t *testing.T, want map[string]string, reserved ...string) {
 	t.Helper()
 	eventually(t, time.Minute, "pods to share GPUs", func(context.Context) (bool, string, error) {

@@ -149,7 +149,8 @@ func checkPermissions(allRan bool) error {
 			for _, role := range roles {
 				if strings.Contains(e.Annotations["authorization.k8s.io/reason"], fmt.Sprintf("Role %q", role.Name)) {
 					used[permission(role.Name, e.Verb, e.ObjectRef.APIGroup, e.resource())] = true
-					// informers also list where the API server does not stream the objects, before 1.34
+					// Before Kubernetes 1.34, the API server does not stream the initial objects, so informers also
+					// have to list them.
 					if e.Verb == "watch" {
 						used[permission(role.Name, "list", e.ObjectRef.APIGroup, e.resource())] = true
 					}

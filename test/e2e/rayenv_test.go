@@ -40,7 +40,7 @@ type rayTestEnv struct {
 	dashboards *fakedashboard.Server
 	proxy      *fakegcs.Proxy // routes to the fake heads
 	config     *v1alpha1.Config
-	cache      *state.Cache // like that of the manager
+	cache      *state.Cache // cache has the same content as the manager's cache.
 }
 
 // sharedRay is the cluster that the tests of Ray resources share. A manager runs in it.
@@ -142,7 +142,7 @@ queues: {admission: {admission: SuspendUntilAdmitted}, suspended: {admission: Su
 	return s, nil
 }
 
-// watch keeps a cache of the cluster like that of the manager.
+// watch keeps a cache of the cluster in the same way as the manager does.
 func (s *rayTestEnv) watch(ctx context.Context) error {
 	custom, err := cache.New(s.Config, cache.Options{Scheme: s.Client.Scheme()})
 	if err != nil {

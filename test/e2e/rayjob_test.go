@@ -383,8 +383,9 @@ func (s *rayTestEnv) servicesOf(t *testing.T, owner *rayv1.RayService) (uids []t
 	return uids
 }
 
-// checkPreemption preempts a RayCluster with work of higher priority, which then ends, and waits until the cluster runs
-// again. Their queue is named like the namespace. The field suspend is on the object of the given kind and name.
+// checkPreemption preempts a RayCluster with a workload of higher priority, ends that workload, and waits until the
+// cluster runs again. Their queue has the same name as the namespace. The given kind and name identify the object that
+// has the field suspend.
 func (s *rayTestEnv) checkPreemption(t *testing.T, namespace, cluster, kind, name string) {
 	t.Helper()
 	suspended := func(on bool) {

@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// TestRayCronJob creates a RayJob as KubeRay does for a RayCronJob, without its labels. It waits for the limit of the
-// queue of the RayCronJob, and runs when that names another queue.
+// TestRayCronJob creates a RayJob as KubeRay does for a RayCronJob, without copying the labels. The job must wait
+// because of the limit of the RayCronJob's queue, and must run once the RayCronJob names another queue.
 func TestRayCronJob(t *testing.T) {
 	t.Parallel()
 	s := sharedRayEnv(t, "cron")

@@ -19,8 +19,8 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-// TestRayTokens checks that capmgr gets the tokens that KubeRay makes for RayClusters in its queues, and nothing else
-// of any Secret.
+// TestRayTokens checks that capmgr can get the tokens that KubeRay creates for the RayClusters in its queues, and no
+// other data from any Secret.
 func TestRayTokens(t *testing.T) {
 	t.Parallel()
 	requireKubernetes(t, 36, "MutatingAdmissionPolicies of version v1")

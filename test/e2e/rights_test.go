@@ -28,8 +28,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// TestRights checks "Who sees what" of docs/tenancy.md: each user tries every page and command, and gets no name,
-// price or command that the API server refuses to them.
+// TestRights checks the section "Who sees what" in docs/tenancy.md. Each user tries every page and command, and must
+// not be shown any name, price or command that the API server would refuse them.
 func TestRights(t *testing.T) {
 	t.Parallel()
 	s := newTeamsEnv(t)
@@ -76,7 +76,8 @@ func TestRights(t *testing.T) {
 	})
 }
 
-// secrets returns words, and whether the user may read them, by what the API server lets them list.
+// secrets returns confidential words, and whether the user may see each of them. That depends on what the API server
+// lets the user list.
 func (u *teamUser) secrets(t *testing.T) map[string]bool {
 	var bluePods, redPods corev1.PodList
 	blue, red := u.lists(t, &bluePods, "blue"), u.lists(t, &redPods, "red")
@@ -98,7 +99,7 @@ func (u *teamUser) secrets(t *testing.T) map[string]bool {
 	return words
 }
 
-// checkRights is one row of the matrix. paths are all pages that there are.
+// checkRights checks what one user can see. paths lists all existing pages.
 func (u *teamUser) checkRights(t *testing.T, paths []string) {
 	read := u.crawl(t)
 	u.runOfferedCommands(t, read)
@@ -139,7 +140,7 @@ func (u *teamUser) checkRights(t *testing.T, paths []string) {
 				t.Errorf("%s has %q: %s", where, word, text[max(0, at-150):min(len(text), at+80)])
 			}
 		}
-		if allowed && !found && word != "fleet" { // which a team reads only while that limit is in its way
+		if allowed && !found && word != "fleet" { // A team sees the word "fleet" only while that limit blocks its workloads.
 			t.Errorf("%q is nowhere, although the user may read it", word)
 		}
 	}
@@ -169,7 +170,8 @@ func (u *teamUser) crawl(t *testing.T) map[string]string {
 	return pages
 }
 
-// runOfferedCommands pastes the commands of pages into a shell. All have to succeed, and to do nothing besides.
+// runOfferedCommands pastes the commands that the pages offer into a shell. All of them must succeed without any side
+// effects.
 func (u *teamUser) runOfferedCommands(t *testing.T, pages map[string]string) {
 	const dryRun = `kubectl() {
 		case " $* " in
@@ -194,7 +196,7 @@ func (u *teamUser) runOfferedCommands(t *testing.T, pages map[string]string) {
 	}
 }
 
-// objects returns what the user can read of all that capmgr writes into a namespace.
+// objects returns whatever the user can read of the data that capmgr writes into a namespace.
 func (u *teamUser) objects(t *testing.T, namespace string) string {
 	lists := []client.ObjectList{
 		&corev1.EventList{}, &corev1.PodList{}, &rayv1.RayClusterList{}, &v1alpha1.CapacityRequestList{}}

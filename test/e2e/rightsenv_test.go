@@ -141,7 +141,7 @@ func (u *teamUser) lists(t *testing.T, list client.ObjectList, namespace string)
 	return err == nil
 }
 
-// request returns the answer of the manager; of a stream of events, the first version of the page.
+// request returns the manager's response. For an event stream, it returns the first version of the page.
 func (u *teamUser) request(ctx context.Context, method, path string) (status int, body string, err error) {
 	r, err := http.NewRequestWithContext(ctx, method, "https://"+u.env.ui+path, http.NoBody)
 	if err != nil {

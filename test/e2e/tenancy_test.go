@@ -167,7 +167,8 @@ func gpuPod(namespace string, change func(*corev1.Pod)) *corev1.Pod {
 	return p
 }
 
-// TestTenancy compares who may do what, with and without the admission policies, with docs/security.md.
+// TestTenancy determines who may do what, with and without the admission policies, and compares the result with
+// docs/security.md.
 func TestTenancy(t *testing.T) {
 	t.Parallel()
 	s := newEnv(t)
@@ -200,7 +201,7 @@ func TestTenancy(t *testing.T) {
 	s.checkPodsOfCapmgr(t)
 }
 
-// checkPodsOfCapmgr checks that capmgr can create no other pods than those that hold shared GPUs.
+// checkPodsOfCapmgr checks that the only pods that capmgr can create are the holders of shared GPUs.
 func (s *testEnv) checkPodsOfCapmgr(t *testing.T) {
 	t.Helper()
 	config := rest.CopyConfig(s.Config)

@@ -34,7 +34,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 func (s *testEnv) replaceManager(t *testing.T, first, second string) {
-	// Without a Lease, because a manager exits if it cannot renew one on a busy machine.
+	// The manager runs without a Lease, because it would exit if a busy machine kept it from renewing one.
 	launch := func(name, program string) *stack.Manager {
 		m, err := s.LaunchProgram(t.Context(), name, program, "--ui-bind-address=0", "--leader-elect=false")
 		if err != nil {

@@ -53,7 +53,7 @@ func TestVolumes(t *testing.T) {
 		}
 	})
 
-	// The capacity is held while one of the volumes is missing, also by the next manager.
+	// The capacity stays reserved while one of the volumes is missing, even after the manager restarts.
 	t.Run("new", func(t *testing.T) {
 		p.behavior.Store(createsOne)
 		s.create(t, jobWithVolumes("new", "new", "30"))
@@ -155,14 +155,15 @@ type provisioner struct {
 
 const (
 	createsAll int32 = iota
-	createsOne       // volume, and is slow for the others
-	failsOne         // claim of each gang
+	createsOne       // It creates one volume, and is slow for the others.
+	failsOne         // It fails one claim of each gang.
 )
 
 func (p *provisioner) run(ctx context.Context) {
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()
-	// The claim that gets its volume, by behavior. Claims get their nodes in any order, and not within one tick.
+	// first has the claim that gets its volume, for each behavior. Claims get their nodes in any order, and not all
+	// within one tick.
 	first := map[int32]string{}
 	for {
 		select {
@@ -223,6 +224,6 @@ func (p *provisioner) fail(ctx context.Context, claim *corev1.PersistentVolumeCl
 		Message: `failed to provision volume with StorageClass "new": rpc error: code = ResourceExhausted desc = no space left`,
 	}, metav1.CreateOptions{})
 	delete(claim.Annotations, volume.AnnSelectedNode)
-	// again after a conflict
+	// After a conflict, the next round tries again.
 	_, _ = p.Kube.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(ctx, claim, metav1.UpdateOptions{})
 }
