@@ -14,14 +14,14 @@ import (
 
 // Options configure an Autoscaler. The durations are minutes in a real cluster and seconds in a test.
 type Options struct {
-	Scan            time.Duration // between two cycles
-	ReservationTime time.Duration // how long capacity is reserved for a provisioned request
-	Retry           time.Duration // before a request without capacity is retried; doubled each time
-	Idle            time.Duration // how long a node may be idle before it is removed
+	Scan            time.Duration // Scan is the time between two cycles.
+	ReservationTime time.Duration // ReservationTime is how long a provisioned request keeps its capacity.
+	Retry           time.Duration // Retry is the pause before a request without capacity is retried. It doubles each time.
+	Idle            time.Duration // Idle is how long a node may be idle before it is removed.
 	// NewGPUPods is how old the oldest unschedulable pod with GPUs must be before Cluster Autoscaler adds nodes for
 	// any. It expects more of them.
 	NewGPUPods time.Duration
-	Karpenter  bool // ignores ProvisioningRequests; and the nodes that pods are nominated for count as idle
+	Karpenter  bool // Karpenter ignores ProvisioningRequests, and treats nodes with nominated pods as idle.
 }
 
 // Group is a node group.
@@ -34,8 +34,8 @@ type Group struct {
 	// Available is how many instances the cloud can launch. Requests for more succeed, but their instances never start,
 	// and the autoscaler waits for them. Negative: unlimited.
 	Available int
-	Boot      time.Duration // until a node exists, multiplied by the number of nodes that boot
-	GPU       time.Duration // from then until the node advertises its GPUs
+	Boot      time.Duration // Boot is the time until a node exists. It is multiplied by the number of booting nodes.
+	GPU       time.Duration // GPU is the time from then until the node advertises its GPUs.
 }
 
 // Autoscaler adds and removes nodes while it runs.
@@ -50,7 +50,7 @@ type Autoscaler struct {
 	unschedulable map[string]bool // pods that it has seen as unschedulable, by namespace/name
 	retry         map[string]time.Duration
 
-	// ProvisioningRequests for which it has tried to write the condition Provisioned, by UID
+	// provisioned has the UIDs of the ProvisioningRequests for which it has tried to write the condition Provisioned.
 	provisioned map[string]bool
 
 	idle    map[string]time.Time // by node

@@ -58,7 +58,7 @@ func (a *Autoscaler) takeSnapshot(ctx context.Context) (*snapshot, error) {
 		p := &nodeInfo{node: n, group: a.groupOf(n.Labels), free: n.Status.Allocatable.DeepCopy()}
 		if p.group != nil {
 			delete(p.group.coming, n.Name)
-			// As it will be after it has booted.
+			// Use the node as it will be after it has booted.
 			p.node = n.DeepCopy()
 			p.node.Spec.Taints = slices.Clone(p.group.Taints)
 			p.free = p.group.Allocatable.DeepCopy()
@@ -145,7 +145,8 @@ func (s *snapshot) schedule(pods []*corev1.Pod) (unplaced []*corev1.Pod) {
 	return unplaced
 }
 
-// findGroup returns the first group that can run all pods on new nodes, and their number; nil if there is none.
+// findGroup returns the first group that can run all pods on new nodes, and the number of these nodes. The group is nil
+// if there is none.
 func (a *Autoscaler) findGroup(s *snapshot, pods []*corev1.Pod) (*group, int) {
 	for _, g := range a.groups {
 		have := 0

@@ -21,7 +21,7 @@ type GroupView struct {
 	Min          int    `json:"min"`
 	Max          int    `json:"max"`
 	Desired      int    `json:"desired"`
-	// InstanceIDs are the members, those that terminate included.
+	// InstanceIDs lists the members of the group, including instances that are terminating.
 	InstanceIDs []string `json:"instanceIDs"`
 	// Instances counts the members that are pending or in service.
 	Instances int `json:"instances"`
@@ -53,7 +53,7 @@ func (s *Server) adminHandler() http.Handler {
 	return mux
 }
 
-// respond writes what f returns; every error is the caller's.
+// respond writes the result of f. It reports every error as a client error.
 func respond(f func(*http.Request) (any, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
@@ -131,7 +131,8 @@ func (s *Server) adminChangeGroup(r *http.Request) (any, error) {
 	return struct{}{}, s.state.changeGroup(g, change)
 }
 
-// changeGroup is a change from outside: bounds first, then the size, which must be within them.
+// changeGroup applies a change by another client. It sets the bounds first and then the size, which must be within
+// them.
 func (w *state) changeGroup(g *group, change GroupChange) error {
 	lower, upper := g.min, g.max
 	if change.Min != nil {

@@ -6,9 +6,9 @@ import (
 	"strings"
 )
 
-// answer is what an operation has done.
+// answer is the result of an operation.
 type answer struct {
-	// body is written in the service's protocol; nil is an empty answer. EC2's is a []any of named
+	// body is encoded in the protocol of the service, and is nil for an empty response. For EC2, it is a []any of named
 	// members.
 	body any
 	// ids are the instances launched or terminated.
@@ -16,10 +16,10 @@ type answer struct {
 	replayed bool
 }
 
-// operation carries a call out. It runs under the lock of state.
+// operation executes a call. It runs with the lock of state held.
 type operation func(w *state, p params) (answer, error)
 
-// request is a call on its way through the server.
+// request is a call that the server is processing.
 type request struct {
 	service   string
 	operation string
@@ -29,7 +29,7 @@ type request struct {
 }
 
 func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
-	// A parameter list of a hundred instances is a few kilobytes.
+	// Even the parameters for a hundred instances take only a few kilobytes.
 	r.Body = http.MaxBytesReader(w, r.Body, 1<<20)
 	p, err := readParams(r)
 	if err != nil {
@@ -60,7 +60,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	if !s.hold(r, req) {
 		return
 	}
-	// Only what took effect can be lost afterwards; a refusal must not use the fault up.
+	// Only the response to a successful call can be lost. A refused call must not use up the fault.
 	if err == nil && s.loses(req) {
 		s.cut(w, req)
 		return
@@ -68,7 +68,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	writeAnswer(w, req, out, err)
 }
 
-// carryOut does what the call asks for, unless a fault refuses it.
+// carryOut executes a call, unless a fault refuses it.
 func (s *Server) carryOut(req request) (answer, error) {
 	w := s.state
 	w.mu.Lock()
@@ -96,7 +96,7 @@ func unknownOperation(req request) error {
 	return refuse("InvalidAction", "The action %s is not valid for this web service.", req.operation)
 }
 
-// hold keeps a slow answer back. It reports false if the client has gone meanwhile.
+// hold delays a slow response. It returns false if the client has disconnected in the meantime.
 func (s *Server) hold(r *http.Request, req request) bool {
 	f := s.strike(req, SlowResponse)
 	return f == nil || pause(r.Context(), s.state.clock, f.Delay.of()) == nil
@@ -110,12 +110,12 @@ func (s *Server) strike(req request, kind FaultKind) *activeFault {
 	return s.state.faults.strikeCall(req.service, req.operation, s.state.clock.Now(), kind)
 }
 
-// cut ends the connection without a byte of an answer.
+// cut closes the connection without sending any response.
 func (s *Server) cut(w http.ResponseWriter, req request) {
 	s.calls.change(req.seq, func(c *Call) { c.Lost = true })
 	conn, _, err := http.NewResponseController(w).Hijack()
 	if err != nil {
-		// The client must not take this for the answer either.
+		// The client must not mistake this for the real response either.
 		http.Error(w, "response lost by a scripted fault", http.StatusBadGateway)
 		return
 	}
@@ -144,7 +144,7 @@ func writeAnswer(w http.ResponseWriter, req request, out answer, err error) {
 	}
 }
 
-// eksOperation names the operation behind a method and a path, and puts the path's parts into p.
+// eksOperation returns the operation for an HTTP method and path, and adds the path parameters to p.
 func eksOperation(r *http.Request, p params) string {
 	parts := strings.Split(strings.Trim(r.URL.Path, "/"), "/")
 	if r.Method == http.MethodGet && parts[0] == "clusters" {

@@ -23,7 +23,7 @@ type launchInstancesResult struct {
 	Errors               []xmlLaunchError        `xml:"Errors>member"`
 }
 
-// xmlPlace is where instances are launched, in the words of LaunchInstances.
+// xmlPlace describes where instances are launched, in the format of LaunchInstances.
 type xmlPlace struct {
 	InstanceType       string
 	MarketType         string
@@ -108,7 +108,7 @@ func terminateInstanceInAutoScalingGroup(w *state, p params) (answer, error) {
 	for _, a := range activities {
 		body.Activities = append(body.Activities, newXMLActivity(a, w.cfg.Region))
 	}
-	// The answer to a single instance is in another member than the answer to a batch.
+	// The response for a single instance uses a different member than the response for a batch.
 	if single != "" {
 		body = terminateResult{Activity: &body.Activities[0]}
 	}
@@ -154,7 +154,7 @@ func setInstanceProtection(w *state, p params) (answer, error) {
 	return answer{}, nil
 }
 
-// processNames are what can be suspended; naming none means all.
+// processNames lists the processes that can be suspended. A request that names none applies to all of them.
 var processNames = []string{
 	"Launch", "Terminate", "AddToLoadBalancer", "AlarmNotification", "AZRebalance",
 	"HealthCheck", "InstanceRefresh", "ReplaceUnhealthy", "ScheduledActions",

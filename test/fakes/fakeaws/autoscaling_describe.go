@@ -43,7 +43,7 @@ type xmlLaunchTemplate struct {
 
 type xmlMember struct {
 	InstanceID           string `xml:"InstanceId"`
-	AutoScalingGroupName string `xml:",omitempty"` // only where the group is not around it
+	AutoScalingGroupName string `xml:",omitempty"` // This is set only if the instance is not nested in its group.
 	InstanceType         string
 	AvailabilityZone     string
 	AvailabilityZoneID   string `xml:"AvailabilityZoneId"`
@@ -150,7 +150,7 @@ func describeAutoScalingGroups(w *state, p params) (answer, error) {
 	return answer{body: body}, nil
 }
 
-// matchGroup says whether the group passes all filters; a filter is passed by any of its values.
+// matchGroup reports whether the group passes all filters. It passes a filter if any of the filter's values matches.
 func matchGroup(g *group, filters []params) (bool, error) {
 	for _, f := range filters {
 		values, passed := f.list("Values"), false
@@ -199,7 +199,7 @@ func describeAutoScalingInstances(w *state, p params) (answer, error) {
 	for _, i := range shown {
 		x := newXMLMember(i)
 		x.AutoScalingGroupName = i.Group
-		// This operation alone writes the health in capitals.
+		// Only this operation returns the health status in upper case.
 		x.HealthStatus = strings.ToUpper(x.HealthStatus)
 		body.AutoScalingInstances = append(body.AutoScalingInstances, x)
 	}
@@ -257,7 +257,7 @@ func describeScalingActivities(w *state, p params) (answer, error) {
 			}
 		}
 	}
-	// The newest comes first; the ids count up.
+	// IDs increase over time, so this puts the newest first.
 	sort.Slice(found, func(a, b int) bool { return found[a].id > found[b].id })
 	shown, next, err := page(found, p, pagesOfActivities)
 	if err != nil {

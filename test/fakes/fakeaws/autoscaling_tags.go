@@ -75,7 +75,7 @@ func deleteTags(w *state, p params) (answer, error) {
 	})
 }
 
-// changeTags checks all tags before it changes the first.
+// changeTags validates all tags before it changes any of them.
 func changeTags(w *state, p params, change func(*group, params) error) (answer, error) {
 	tags := p.each("Tags")
 	for _, tag := range tags {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// startBoot schedules an instance's way to a node with GPUs. The times are fixed now; a step that the
-// API server holds up delays the next one only because steps keep their order.
+// startBoot schedules the steps by which an instance becomes a node with GPUs. All times are fixed at the launch. If
+// the API server delays one step, the next step is delayed only because the steps must keep their order.
 func (w *state) startBoot(i *instance) {
 	now := w.clock.Now()
 	d := i.group.delays

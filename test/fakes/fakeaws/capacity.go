@@ -5,8 +5,8 @@ import "time"
 // defaultRetry is how long a group that is short of instances waits before it tries again.
 const defaultRetry = time.Minute
 
-// setDesired writes the wanted size. As with the real service nothing says which instance a lower
-// number will cost.
+// setDesired sets the desired size. As with the real service, the caller cannot choose which instances a lower size
+// terminates.
 func (w *state) setDesired(g *group, desired int, by string) error {
 	if desired > g.max {
 		return invalid("New SetDesiredCapacity value %d is above max value %d for the AutoScalingGroup.",
@@ -36,7 +36,8 @@ func (w *state) reconcile(g *group, by string) {
 	}
 }
 
-// victims picks n instances at random. Only scale-in protection keeps one out, not its work.
+// victims picks n instances at random. Only scale-in protection exempts an instance. It does not matter whether the
+// instance is busy.
 func (w *state) victims(members []*instance, n int) []*instance {
 	var candidates []*instance
 	for _, i := range members {
@@ -48,8 +49,8 @@ func (w *state) victims(members []*instance, n int) []*instance {
 	return candidates[:min(n, len(candidates))]
 }
 
-// retryLater lets a group that is short of instances try again, so that a refused one may still arrive
-// long after its caller has given up.
+// retryLater makes a group that is short of instances try again. A refused instance may therefore still be launched
+// long after the caller has given up.
 func (w *state) retryLater(g *group) {
 	if g.retryPending {
 		return

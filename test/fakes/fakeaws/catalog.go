@@ -12,15 +12,15 @@ type Shape struct {
 	VCPUs     int
 	MemoryMiB int
 	GPUs      int
-	// MaxPods is the type's number of pod addresses, from which the kubelet's memory reserve follows.
+	// MaxPods is the number of pod addresses. It determines how much memory the kubelet reserves.
 	MaxPods int
-	// OnDemandPrice is in US dollars per hour, us-east-1, Linux.
+	// OnDemandPrice is the price for Linux in us-east-1, in US dollars per hour.
 	OnDemandPrice float64
 	GPUModel      string
 	GPUMemoryMiB  int
 }
 
-// spotShare is the spot price as a part of the on-demand price; the real one moves.
+// spotShare is the Spot price as a fraction of the on-demand price. Unlike the real price, it is constant.
 const spotShare = 0.4
 
 // shapes has the instance types of capmgr's catalog, and some without GPUs.
@@ -64,8 +64,8 @@ func (s Shape) Price(capacityType string) float64 {
 	return s.OnDemandPrice
 }
 
-// CapacityMemoryMiB is the memory a node of this shape reports: the hypervisor and the firmware keep
-// about 7.5 % of the vendor's table.
+// CapacityMemoryMiB is the memory that a node of this shape reports. The hypervisor and the firmware keep about 7.5 %
+// of the advertised amount.
 func (s Shape) CapacityMemoryMiB() int { return s.MemoryMiB * 925 / 1000 }
 
 // AllocatableMemoryMiB leaves out the kubelet's reserve, 255 MiB and 11 MiB per pod, and the eviction

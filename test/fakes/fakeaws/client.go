@@ -21,12 +21,12 @@ type Admin struct {
 	base string
 }
 
-// NewAdmin returns an Admin for the server at this address, the one that is also the AWS endpoint.
+// NewAdmin returns an Admin for the server at this address, which is also its AWS endpoint.
 func NewAdmin(address string) *Admin {
 	return &Admin{base: strings.TrimRight(address, "/") + "/admin", HTTP: &http.Client{Timeout: 30 * time.Second}}
 }
 
-// Calls returns the calls after the one numbered since, oldest first; zero means all.
+// Calls returns the calls whose number is greater than since, oldest first. Pass 0 to get all calls.
 func (a *Admin) Calls(ctx context.Context, since int) ([]Call, error) {
 	var out []Call
 	return out, a.do(ctx, http.MethodGet, "/calls?since="+strconv.Itoa(since), nil, &out)
@@ -38,13 +38,13 @@ func (a *Admin) Groups(ctx context.Context) ([]GroupView, error) {
 	return out, a.do(ctx, http.MethodGet, "/groups", nil, &out)
 }
 
-// Instances returns all instances that ever were, oldest first.
+// Instances returns all instances, including terminated ones, oldest first.
 func (a *Admin) Instances(ctx context.Context) ([]Instance, error) {
 	var out []Instance
 	return out, a.do(ctx, http.MethodGet, "/instances", nil, &out)
 }
 
-// Faults returns the scripted faults with how often each has struck.
+// Faults returns the scripted faults, with the number of times that each was triggered.
 func (a *Admin) Faults(ctx context.Context) ([]Fault, error) {
 	var out []Fault
 	return out, a.do(ctx, http.MethodGet, "/faults", nil, &out)
@@ -62,7 +62,7 @@ func (a *Admin) Clear(ctx context.Context, id string) error {
 	return a.do(ctx, http.MethodDelete, "/faults?id="+url.QueryEscape(id), nil, nil)
 }
 
-// Interrupt takes a spot instance away after the notice.
+// Interrupt terminates a Spot instance after the notice period.
 func (a *Admin) Interrupt(ctx context.Context, instanceID string, notice time.Duration) error {
 	return a.do(ctx, http.MethodPost, "/interrupt?instance="+url.QueryEscape(instanceID)+"&notice="+notice.String(),
 		nil, nil)

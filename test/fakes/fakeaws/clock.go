@@ -11,7 +11,7 @@ import (
 type Clock interface {
 	// Now is the current time.
 	Now() time.Time
-	// AfterFunc runs f once d has passed, and not at all if the result is called first.
+	// AfterFunc runs f once d has passed, unless the returned function is called first.
 	AfterFunc(d time.Duration, f func()) (stop func())
 }
 
@@ -67,8 +67,8 @@ func (c *ManualClock) AfterFunc(d time.Duration, f func()) func() {
 	}
 }
 
-// Advance moves the clock forward by d and runs what falls due on the way, in order of time, each with
-// the clock showing its own moment. It returns when all of it has run.
+// Advance moves the clock forward by d, and runs the functions that become due in chronological order. While each
+// function runs, the clock shows the time at which it was due. Advance returns when all of them have finished.
 func (c *ManualClock) Advance(d time.Duration) {
 	c.mu.Lock()
 	end := c.now.Add(d)

@@ -11,7 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// The two ways to pay for an instance.
+// These are the two ways to pay for an instance.
 const (
 	OnDemand = "on-demand"
 	Spot     = "spot"
@@ -19,7 +19,7 @@ const (
 
 // Config says which groups exist, how fast their instances boot and what goes wrong.
 type Config struct {
-	// Region is where everything is; a request signed for another region is refused.
+	// Region is the region of all resources. A request that is signed for another region is refused.
 	Region string `json:"region"`
 	// ClusterName is the EKS cluster that the managed node groups belong to.
 	ClusterName string `json:"clusterName"`
@@ -47,9 +47,9 @@ type GroupConfig struct {
 	Max          int    `json:"max"`
 	// Desired is how many instances the group starts with; they boot like all others.
 	Desired int `json:"desired,omitempty"`
-	// CapacityType is on-demand, also when empty, or spot.
+	// CapacityType is on-demand or spot. Empty means on-demand.
 	CapacityType string `json:"capacityType,omitempty"`
-	// Tags are the group's; all are propagated to its instances.
+	// Tags are the tags of the group. All of them are propagated to its instances.
 	Tags   map[string]string `json:"tags,omitempty"`
 	Labels map[string]string `json:"labels,omitempty"`
 	Taints []corev1.Taint    `json:"taints,omitempty"`
@@ -61,7 +61,7 @@ type GroupConfig struct {
 	DRA bool `json:"dra,omitempty"`
 	// SuspendedProcesses are suspended from the start, such as AZRebalance.
 	SuspendedProcesses []string `json:"suspendedProcesses,omitempty"`
-	// MoreZones are those beside Zone. LaunchInstances has to name a zone then.
+	// MoreZones lists zones in addition to Zone. If it is set, LaunchInstances has to name a zone.
 	MoreZones []string `json:"moreZones,omitempty"`
 	// Reservation is the ID of the capacity reservation that the launch template names.
 	Reservation string `json:"reservation,omitempty"`
@@ -79,24 +79,24 @@ type GroupConfig struct {
 	Delays Delays `json:"delays,omitzero"`
 }
 
-// Delays are the steps of an instance's life. A missing one is inherited, in the end from zero.
+// Delays are the durations of the steps in the life of an instance. A missing duration is inherited, and is zero if it
+// is set nowhere.
 type Delays struct {
-	// Launch lasts from the launch until the instance is InService.
+	// Launch is the time from the launch until the instance is InService.
 	Launch *Duration `json:"launch,omitempty"`
-	// Ready lasts from there until the node joins.
+	// Ready is the time from then until the node joins.
 	Ready *Duration `json:"ready,omitempty"`
-	// GPU lasts from there until the node advertises its GPUs.
+	// GPU is the time from then until the node advertises its GPUs.
 	GPU *Duration `json:"gpu,omitempty"`
-	// Terminate lasts from the request until instance and node are gone.
+	// Terminate is the time from the request until the instance and its node are gone.
 	Terminate *Duration `json:"terminate,omitempty"`
-	// Spread adds between nothing and itself, at random from the seed, to launch, ready and gpu each.
+	// Spread is the maximum random delay that is added to each of Launch, Ready and GPU. The delays depend on the seed.
 	Spread *Duration `json:"spread,omitempty"`
-	// Retry is how long a group that is short of instances waits before it tries again; a minute if
-	// nothing is said.
+	// Retry is how long a group that is short of instances waits before it tries again. The default is one minute.
 	Retry *Duration `json:"retry,omitempty"`
 }
 
-// over returns d with the holes filled from base.
+// over returns d with its missing durations taken from base.
 func (d Delays) over(base Delays) Delays {
 	pick := func(own, other *Duration) *Duration {
 		if own != nil {
@@ -114,11 +114,12 @@ func (d Delays) over(base Delays) Delays {
 // Duration is written like 90s or 2m30s.
 type Duration struct {
 	time.Duration
-	// bad keeps what could not be read, because only Validate knows the path to it.
+	// bad keeps a value that could not be parsed. Validate reports it, because only Validate knows the path of the
+	// field.
 	bad string
 }
 
-// For makes a Duration to point at.
+// For returns a pointer to a Duration.
 func For(d time.Duration) *Duration { return &Duration{Duration: d} }
 
 // UnmarshalJSON implements json.Unmarshaler. What it cannot read is reported by Config.Validate.
@@ -140,7 +141,7 @@ func (d *Duration) UnmarshalJSON(data []byte) error {
 // MarshalJSON implements json.Marshaler.
 func (d Duration) MarshalJSON() ([]byte, error) { return json.Marshal(d.String()) }
 
-// of is the duration's length; nothing has none.
+// of returns the duration, or 0 if d is nil.
 func (d *Duration) of() time.Duration {
 	if d == nil {
 		return 0
@@ -173,7 +174,7 @@ func ParseConfig(data []byte) (Config, error) {
 	return cfg, nil
 }
 
-// decodeStrict reads YAML, or JSON, which is YAML too.
+// decodeStrict decodes YAML, which includes JSON.
 func decodeStrict(data []byte, into any) error {
 	text, err := yaml.YAMLToJSONStrict(data)
 	if err != nil {

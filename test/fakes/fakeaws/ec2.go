@@ -23,7 +23,7 @@ var ec2Operations = map[string]operation{
 	"GetGroupsForCapacityReservation": getGroupsForCapacityReservation,
 }
 
-// terminatedShown is how long EC2 goes on showing a terminated instance.
+// terminatedShown is how long EC2 keeps listing a terminated instance.
 const terminatedShown = time.Hour
 
 type xmlReservation struct {
@@ -270,7 +270,8 @@ type xmlTemplate struct {
 	Tags []xmlEC2Tag `xml:"tagSet>item"`
 }
 
-// templateTags returns the tags of a launch template. That of a managed node group has only the tags of EKS.
+// templateTags returns the tags of a launch template. The template of a managed node group has only the tags that EKS
+// sets.
 func (w *state) templateTags(g *group) map[string]string {
 	switch {
 	case g.cfg.EKSNodegroup != "":

@@ -113,7 +113,7 @@ func eksCapacityType(capacityType string) string {
 	return "ON_DEMAND"
 }
 
-// eksTaints words the effects as EKS does.
+// eksTaints converts taints to the spelling that EKS uses for their effects.
 func eksTaints(taints []corev1.Taint) []map[string]string {
 	effects := map[corev1.TaintEffect]string{
 		corev1.TaintEffectNoSchedule: "NO_SCHEDULE", corev1.TaintEffectNoExecute: "NO_EXECUTE",

@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// apiError is an answer that refuses the call.
+// apiError is an error response to a call.
 type apiError struct {
 	status  int
 	code    string
@@ -16,14 +16,14 @@ type apiError struct {
 // Error implements error.
 func (e *apiError) Error() string { return e.code + ": " + e.message }
 
-// refuse is the ordinary refusal, with status 400.
+// refuse returns an ordinary error response with status 400.
 func refuse(code, format string, args ...any) error {
 	return &apiError{status: http.StatusBadRequest, code: code, message: fmt.Sprintf(format, args...)}
 }
 
 func invalid(format string, args ...any) error { return refuse("ValidationError", format, args...) }
 
-// asAPIError turns any error into an answer.
+// asAPIError converts any error to an error response.
 func asAPIError(err error) *apiError {
 	var api *apiError
 	if errors.As(err, &api) {
@@ -32,7 +32,7 @@ func asAPIError(err error) *apiError {
 	return &apiError{status: http.StatusInternalServerError, code: "InternalFailure", message: err.Error()}
 }
 
-// refusalOf is the error with which a fault of calls answers; the services word it differently.
+// refusalOf returns the error response for a call that this fault refuses. Each service words it differently.
 func (f *activeFault) refusalOf(service string) *apiError {
 	e := &apiError{status: http.StatusBadRequest, code: "Throttling", message: "Rate exceeded"}
 	switch service {
@@ -59,7 +59,7 @@ func (f *activeFault) refusalOf(service string) *apiError {
 	return e
 }
 
-// launchRefusal is the error code and the text with which EC2 refuses to launch into g.
+// launchRefusal returns the error code and message with which EC2 refuses to launch an instance in g.
 func (f *activeFault) launchRefusal(g *group) (code, message string) {
 	switch {
 	case f.Kind == QuotaExceeded && g.cfg.CapacityType == Spot:

@@ -10,15 +10,15 @@ import (
 // FaultKind says what goes wrong.
 type FaultKind string
 
-// The faults that can be scripted.
+// These are the faults that can be scripted.
 const (
 	// InsufficientCapacity refuses to launch: the zone has no more instances of the type.
 	InsufficientCapacity FaultKind = "insufficientCapacity"
-	// QuotaExceeded refuses to launch: the account may not have more.
+	// QuotaExceeded refuses to launch instances because the account has reached its quota.
 	QuotaExceeded FaultKind = "quotaExceeded"
 	// BootDelays replaces the delays of instances launched while it lasts.
 	BootDelays FaultKind = "bootDelays"
-	// NeverJoins lets instances run that never become nodes.
+	// NeverJoins launches instances that never become nodes.
 	NeverJoins FaultKind = "neverJoins"
 	// NoGPUs lets nodes join that never advertise GPUs.
 	NoGPUs FaultKind = "noGPUs"
@@ -26,7 +26,7 @@ const (
 	Throttle FaultKind = "throttle"
 	// Refuse answers calls with the given code and message.
 	Refuse FaultKind = "refuse"
-	// SlowResponse holds an answer back; the call has taken effect by then.
+	// SlowResponse delays the response to a call that has already taken effect.
 	SlowResponse FaultKind = "slowResponse"
 	// LostResponse lets the call take effect, then cuts the connection.
 	LostResponse FaultKind = "lostResponse"
@@ -36,41 +36,41 @@ var faultKinds = []FaultKind{
 	InsufficientCapacity, QuotaExceeded, BootDelays, NeverJoins, NoGPUs, Throttle, Refuse, SlowResponse, LostResponse,
 }
 
-// Fault is one thing that goes wrong, where, and how often. An empty condition matches everything.
+// Fault describes what goes wrong, where, and how often. An empty condition matches everything.
 type Fault struct {
-	// ID is given by the server.
+	// ID is assigned by the server.
 	ID   string    `json:"id,omitempty"`
 	Kind FaultKind `json:"kind"`
 
-	// Group, InstanceType, Zone and CapacityType narrow the faults of instances.
+	// Group, InstanceType, Zone and CapacityType restrict which instances a fault applies to.
 	Group        string `json:"group,omitempty"`
 	InstanceType string `json:"instanceType,omitempty"`
 	Zone         string `json:"zone,omitempty"`
 	CapacityType string `json:"capacityType,omitempty"`
-	// Service (autoscaling, ec2, eks, pricing, sqs) and Operation narrow the faults of calls.
+	// Service (autoscaling, ec2, eks, pricing or sqs) and Operation restrict which calls a fault applies to.
 	Service   string `json:"service,omitempty"`
 	Operation string `json:"operation,omitempty"`
 
-	// Allow is how many more instances can be launched before a refusal: what is left in the zone, or
-	// of the quota. It makes partial fills.
+	// Allow is how many more instances can be launched before the fault refuses one. It stands for the capacity that is
+	// left in the zone or in the quota, and produces partial launches.
 	Allow int `json:"allow,omitempty"`
-	// Times is how often the fault strikes: refusals for the faults of launches, instances for those of
-	// booting, calls for those of calls. Zero means for ever.
+	// Times is how often the fault is triggered. It counts refusals for launch faults, instances for boot faults, and
+	// calls for all other faults. Zero means no limit.
 	Times int `json:"times,omitempty"`
 	// After is how long the fault waits before it begins.
 	After *Duration `json:"after,omitempty"`
-	// Lasts is how long it then lasts; for ever if missing.
+	// Lasts is how long the fault then lasts. If it is missing, the fault never ends.
 	Lasts *Duration `json:"lasts,omitempty"`
 
 	// Code and Message replace the usual error. Refuse needs a code.
 	Code    string `json:"code,omitempty"`
 	Message string `json:"message,omitempty"`
-	// Delay is SlowResponse's.
+	// Delay is the delay for the fault SlowResponse.
 	Delay *Duration `json:"delay,omitempty"`
-	// Delays are BootDelays'.
+	// Delays are the delays for the fault BootDelays.
 	Delays *Delays `json:"delays,omitempty"`
 
-	// Struck counts how often the fault has struck.
+	// Struck counts how often the fault was triggered.
 	Struck int `json:"struck,omitempty"`
 }
 
@@ -92,7 +92,8 @@ func (f Fault) validate(path *field.Path) field.ErrorList {
 			errs = append(errs, field.Forbidden(path.Child(name), "has no meaning for "+string(f.Kind)))
 		}
 	}
-	// A condition that is never looked at would make the fault wider than its author thinks.
+	// Refuse conditions that this kind of fault ignores, because the fault would apply more widely than its author
+	// expects.
 	ofCalls := f.Kind.ofCalls()
 	refuse(ofCalls && f.Group != "", "group")
 	refuse(ofCalls && f.InstanceType != "", "instanceType")
@@ -140,11 +141,11 @@ func (f Fault) matchesCall(service, operation string) bool {
 	return matches(f.Service, service) && matches(f.Operation, operation)
 }
 
-// activeFault is a fault with its place in time.
+// activeFault is a fault with its start and end times.
 type activeFault struct {
 	Fault
 	from  time.Time
-	until time.Time // zero: for ever
+	until time.Time // until is zero if the fault never ends.
 }
 
 func (f *activeFault) active(now time.Time) bool {

@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// faults are the active ones, oldest first. The lock of state guards them.
+// faults holds the active faults, oldest first. The lock of state guards it.
 type faults struct {
 	next int
 	list []*activeFault
@@ -28,7 +28,7 @@ func (fs *faults) add(f Fault, now time.Time) (Fault, error) {
 	return f, nil
 }
 
-// remove takes away the fault with this id, or all if id is empty, and says how many those were.
+// remove removes the fault with this ID, or all faults if id is empty. It returns how many it has removed.
 func (fs *faults) remove(id string) int {
 	kept := fs.list[:0:0]
 	for _, f := range fs.list {
@@ -49,9 +49,9 @@ func (fs *faults) all() []Fault {
 	return out
 }
 
-// refuseLaunch asks whether one more instance of the group can be had. The refusing fault is returned.
-// Only when nothing refuses does the instance count against what the faults still allow, so that one
-// fault's refusal does not use the allowance of another.
+// refuseLaunch returns the fault that refuses to launch one more instance in the group, or nil. The instance counts
+// against the allowance of each fault only if no fault refuses it, so that a refusal by one fault does not use up the
+// allowance of another.
 func (fs *faults) refuseLaunch(g *group, now time.Time) *activeFault {
 	var limits []*activeFault
 	for _, f := range fs.list {
@@ -70,7 +70,7 @@ func (fs *faults) refuseLaunch(g *group, now time.Time) *activeFault {
 	return nil
 }
 
-// strikeInstance says whether a fault of this kind strikes a new instance of the group.
+// strikeInstance checks whether a fault of this kind applies to a new instance of the group.
 func (fs *faults) strikeInstance(kind FaultKind, g *group, now time.Time) *activeFault {
 	for _, f := range fs.list {
 		if f.Kind == kind && f.active(now) && f.matchesGroup(g) {
@@ -81,7 +81,7 @@ func (fs *faults) strikeInstance(kind FaultKind, g *group, now time.Time) *activ
 	return nil
 }
 
-// strikeCall returns the fault of one of these kinds that strikes the call, if one does.
+// strikeCall returns the fault of one of these kinds that applies to the call, or nil if there is none.
 func (fs *faults) strikeCall(service, operation string, now time.Time, kinds ...FaultKind) *activeFault {
 	for _, f := range fs.list {
 		for _, kind := range kinds {

@@ -18,7 +18,8 @@ const (
 	Terminated  = "Terminated"
 )
 
-// What launches or terminates an instance beside the operations, which go by their own names.
+// These are the causes of launches and terminations other than API operations, which are recorded under their own
+// names.
 const (
 	byGroupCreated     = "GroupCreated"
 	byReplacement      = "Replacement"
@@ -29,7 +30,7 @@ const (
 	byHardwareFailure  = "HardwareFailure"
 )
 
-// Instance is what the outside may know of an instance; it is a copy and never changes.
+// Instance is the public view of an instance. It is a copy and never changes.
 type Instance struct {
 	ID           string `json:"id"`
 	Group        string `json:"group"`
@@ -39,10 +40,10 @@ type Instance struct {
 	CapacityType string `json:"capacityType"`
 	State        string `json:"state"`
 	Protected    bool   `json:"protected,omitempty"`
-	// LaunchedBy and TerminatedBy name the operation or the event behind the two.
+	// LaunchedBy and TerminatedBy name the operation or event that launched or terminated the instance.
 	LaunchedBy   string `json:"launchedBy"`
 	TerminatedBy string `json:"terminatedBy,omitempty"`
-	// ClientToken is the one of the LaunchInstances call, if there was one.
+	// ClientToken is the token of the LaunchInstances call, if there was one.
 	ClientToken string `json:"clientToken,omitempty"`
 
 	Launched      time.Time  `json:"launched"`
@@ -69,10 +70,10 @@ type NodeSpec struct {
 	DRA       bool
 }
 
-// ProviderID is how the node names its instance.
+// ProviderID returns the ID by which the node refers to its instance.
 func (i Instance) ProviderID() string { return "aws:///" + i.Zone + "/" + i.ID }
 
-// Alive says that the instance counts for its group's size.
+// Alive reports whether the instance counts toward the size of its group.
 func (i Instance) Alive() bool { return i.State == Pending || i.State == InService }
 
 // instance is the server's own record. The lock of state guards it.
@@ -80,17 +81,17 @@ type instance struct {
 	Instance
 	group       *group
 	privateIP   string
-	reservation *ReservationConfig // that it runs in; nil: none
+	reservation *ReservationConfig // reservation is nil if the instance runs in none.
 	tags        map[string]string
 	launch      *activity
 	terminate   *activity
-	// noGPUs and neverJoins are faults that struck at the launch.
+	// noGPUs and neverJoins record the faults that were triggered at the launch.
 	noGPUs, neverJoins bool
 
-	stops    []func()           // the timers of booting
-	boot     context.Context    //nolint:containedctx // one life of the instance, ended by its termination
+	stops    []func()           // stops cancels the boot timers.
+	boot     context.Context    //nolint:containedctx // It lasts until the instance is terminated.
 	stopBoot context.CancelFunc // ends boot
-	last     chan struct{}      // closed when the latest node step is over
+	last     chan struct{}      // last is closed when the latest node step has finished.
 	joining  bool               // a node may exist
 }
 
@@ -103,9 +104,9 @@ type group struct {
 	created      time.Time
 	tags         map[string]groupTag
 	suspended    map[string]bool
-	members      []*instance // without the terminated
+	members      []*instance // members leaves out terminated instances.
 	activities   []*activity // oldest first
-	launched     int         // how many ever, for node names
+	launched     int         // launched counts all launches so far, to number the nodes.
 	retryPending bool
 }
 
@@ -135,7 +136,8 @@ func (g *group) zones() []string        { return append([]string{g.cfg.Zone}, g.
 func (g *group) subnet() string         { return subnetIn(g.cfg.Zone) }
 func (g *group) launchTemplate() string { return "lt-" + g.cfg.Name }
 
-// zoneID makes use1-az1 of us-east-1a. The real numbering differs between accounts; this one does not.
+// zoneID converts a zone name such as us-east-1a to an ID such as use1-az1. Unlike in AWS, the mapping is the same for
+// all accounts.
 func zoneID(zone string) string {
 	parts := strings.Split(zone[:len(zone)-1], "-")
 	short := parts[0]

@@ -26,8 +26,8 @@ type KubeNodes struct {
 	slices resourceclient.ResourceSliceInterface
 	clock  Clock
 	log    *slog.Logger
-	// Pauses between tries grow from first to longest. A try itself lasts at most timeout, because a
-	// stopped API server may leave connections open.
+	// The pause between attempts grows from first to longest. Each attempt lasts at most timeout, because a stopped API
+	// server may leave connections open.
 	first, longest, timeout time.Duration
 }
 
@@ -60,7 +60,7 @@ func (k *KubeNodes) Join(ctx context.Context, instance Instance) error {
 	})
 }
 
-// AdvertiseGPUs implements Nodes. It does not create a deleted node again, like a running kubelet.
+// AdvertiseGPUs implements Nodes. Like a running kubelet, it does not recreate a node that was deleted.
 func (k *KubeNodes) AdvertiseGPUs(ctx context.Context, instance Instance) error {
 	return k.retry(ctx, "advertise GPUs of node "+instance.NodeName, func(ctx context.Context) error {
 		if instance.Node.DRA {

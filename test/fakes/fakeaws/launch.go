@@ -9,10 +9,11 @@ import (
 // refusal is why instances were not launched.
 type refusal struct{ code, message string }
 
-// launch starts up to n instances of g, one by one, until something refuses. What it started stays.
+// launch starts up to n instances in g, one by one, until a launch is refused. The instances that it has started keep
+// running.
 func (w *state) launch(g *group, zone string, n int, by, token string) ([]*instance, *refusal) {
 	var started []*instance
-	inZone := &group{cfg: g.cfg} // as faults see it
+	inZone := &group{cfg: g.cfg} // Faults are matched against this view of the group.
 	inZone.cfg.Zone = zone
 	for len(started) < n {
 		if reservation := w.reservationFor(g, zone); reservation != nil {
@@ -44,8 +45,7 @@ func (w *state) newInstance(g *group, zone, by, token string) *instance {
 	shape, _ := ShapeOf(g.cfg.InstanceType)
 	i := &instance{
 		Instance: Instance{
-			// Each seed has its own million ids, so that a second server's instances are not
-			// taken for the first one's.
+			// Each seed has its own range of a million IDs, so that the instances of two servers cannot be confused.
 			ID:    fmt.Sprintf("i-%017x", w.cfg.Seed<<20+w.launched),
 			Group: g.cfg.Name, NodeName: fmt.Sprintf("%s-%d", g.cfg.Name, g.launched),
 			InstanceType: g.cfg.InstanceType, Zone: zone, CapacityType: g.cfg.CapacityType,
@@ -75,7 +75,7 @@ func (w *state) newInstance(g *group, zone, by, token string) *instance {
 	return i
 }
 
-// launchRequest is what a client token stands for.
+// launchRequest holds the parameters that a client token was used with.
 type launchRequest struct {
 	group    string
 	capacity int
@@ -85,7 +85,7 @@ type launchRequest struct {
 	retry    string
 }
 
-// launchRecord is the answer that a client token gets again.
+// launchRecord is the stored response that a repeated call with the same client token gets.
 type launchRecord struct {
 	request launchRequest
 	ids     []string
@@ -103,7 +103,8 @@ func (w *state) recordOf(token string) *launchRecord {
 	return nil
 }
 
-// zoneOf returns the zone that a request names in any way, or the only one of the group; "" if there is none.
+// zoneOf returns the zone that a request names, in whichever form, or else the only zone of the group. It returns "" if
+// there is neither.
 func (g *group) zoneOf(req launchRequest) string {
 	for _, zone := range g.zones() {
 		if len(g.cfg.MoreZones) == 0 || req.zone == zone || req.zoneID == zoneID(zone) || req.subnet == subnetIn(zone) {

@@ -11,7 +11,8 @@ import (
 
 const (
 	gpuResource = "nvidia.com/gpu"
-	// A root volume of 100 GiB, less the file system, the image and the kubelet's reserve.
+	// These sizes are for a root volume of 100 GiB. The file system, the image and the kubelet's reserve take the
+	// difference.
 	diskCapacity, diskAllocatable = "100Gi", "88Gi"
 )
 

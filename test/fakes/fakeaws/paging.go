@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// pageNames are the parameters with which an API pages and the error for a bad token.
+// pageNames holds the names of an API's paging parameters, and its error for an invalid token.
 type pageNames struct {
 	size, token   string
 	fallback, max int
@@ -23,8 +23,8 @@ var (
 
 const tokenMark = "page-"
 
-// page cuts out the part of items that the request asks for. The token is opaque to clients, and only
-// this server's own are taken.
+// page returns the items on the requested page. The token is opaque to clients, and only tokens from this server are
+// accepted.
 func page[T any](items []T, p params, names pageNames) ([]T, string, error) {
 	size, err := p.number(names.size, names.fallback)
 	if err != nil {

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// params are a request's parameters, as the query protocols flatten them: Tags.member.1.Key in the one,
-// Tag.1.Key in the other. Path parameters of EKS and the members of JSON requests are put in the same form.
+// params holds the parameters of a request in the flat form of the query protocols, such as Tags.member.1.Key for Auto
+// Scaling and Tag.1.Key for EC2. The path parameters of EKS and the members of JSON requests are converted to the same
+// form.
 type params map[string]string
 
 // readParams reads the parameters of a request. AWS JSON names the operation in a header.
@@ -90,7 +91,7 @@ func (p params) each(name string) []params {
 	}
 }
 
-// number reads an integer; fallback is for a missing one.
+// number reads an integer, and returns fallback if the parameter is missing.
 func (p params) number(name string, fallback int) (int, error) {
 	text, ok := p[name]
 	if !ok {
@@ -120,7 +121,8 @@ func (p params) required(name string) (string, error) {
 	return p[name], nil
 }
 
-// flat is the form in which calls are recorded: a list of strings becomes one entry, in its order.
+// flat returns the parameters in the form in which calls are recorded. A list of strings becomes one entry that keeps
+// their order.
 func (p params) flat() map[string][]string {
 	out := map[string][]string{}
 	for key, value := range p {
@@ -138,7 +140,7 @@ func (p params) flat() map[string][]string {
 	return out
 }
 
-// listIndex splits InstanceIds.2; a key without an index has index 0.
+// listIndex splits a key such as InstanceIds.2 into its name and index. A key without an index has the index 0.
 func listIndex(key string) (string, int) {
 	dot := strings.LastIndexByte(key, '.')
 	if dot < 0 {

@@ -11,14 +11,14 @@ import (
 // pricingOperations are the actions of the price list that this server knows.
 var pricingOperations = map[string]operation{"GetProducts": getProducts}
 
-// pricingRegions have an endpoint of the price list, for the prices of all regions.
+// pricingRegions lists the regions with a price list endpoint. Each endpoint serves the prices of all regions.
 var pricingRegions = []string{"us-east-1", "eu-central-1", "ap-south-1"}
 
-// variants are the products that the real list has of each instance type, among others. Who reads them without filters
-// takes a wrong price.
+// variants are some of the products that the real price list has for each instance type. A client that reads them
+// without filters gets a wrong price.
 var variants = []struct {
 	system, capacityStatus string
-	factor                 float64 // of the price
+	factor                 float64 // factor multiplies the price.
 }{
 	{"Linux", "Used", 1},
 	{"Linux", "AllocatedCapacityReservation", 0}, // an instance in a reservation, which is billed by itself
@@ -110,7 +110,7 @@ type xmlSpotPrice struct {
 	AvailabilityZone   string `xml:"availabilityZone"`
 }
 
-// describeSpotPriceHistory returns the current prices. This server's never change.
+// describeSpotPriceHistory returns the current prices, which never change in this server.
 func describeSpotPriceHistory(w *state, p params) (answer, error) {
 	types, systems := p.list("InstanceType"), p.list("ProductDescription")
 	var found []xmlSpotPrice

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Call is one request to an API and what came of it.
+// Call is one API request and its outcome.
 type Call struct {
 	Seq       int       `json:"seq"`
 	Time      time.Time `json:"time"`
 	Service   string    `json:"service"`
 	Operation string    `json:"operation"`
-	// Params are the parameters by name; a list of strings is one entry, the structures of a list are
-	// numbered from one: Filters.1.Name.
+	// Params holds the parameters by name. A list of strings is one entry. The structures in a list are numbered from
+	// one, as in Filters.1.Name.
 	Params map[string][]string `json:"params,omitempty"`
 	// Done says that the call has been carried out or refused.
 	Done bool `json:"done"`

@@ -7,21 +7,21 @@ import (
 )
 
 // ReservationConfig is an On-Demand Capacity Reservation or a Capacity Block. AWS does not document whether
-// LaunchInstances launches in a block. Here it does; the fault Refuse stands for the other case.
+// LaunchInstances can launch into a block. In this fake, it can. Use the fault Refuse to test the other case.
 type ReservationConfig struct {
 	ID           string `json:"id"`
 	InstanceType string `json:"instanceType"`
 	Zone         string `json:"zone"`
 	Count        int    `json:"count"`
-	// Open takes on-demand instances whose launch template names no reservation.
+	// Open lets the reservation accept on-demand instances whose launch template names no reservation.
 	Open bool `json:"open,omitempty"`
 	// ResourceGroups are the ARNs of the groups that it belongs to.
 	ResourceGroups []string `json:"resourceGroups,omitempty"`
 	// Block makes it a Capacity Block, whose instances are terminated before it ends.
 	Block bool `json:"block,omitempty"`
-	// After is how long after the start of the server it begins.
+	// After is the time from the start of the server until the reservation begins.
 	After *Duration `json:"after,omitempty"`
-	// Lasts is how long it is active; for ever if nothing is said.
+	// Lasts is how long the reservation is active. If it is missing, the reservation never ends.
 	Lasts *Duration `json:"lasts,omitempty"`
 }
 
@@ -139,7 +139,8 @@ func (w *state) announceEnd(r *ReservationConfig) {
 	}
 }
 
-// endReservation terminates the instances of a block. Those of other reservations become on-demand instances.
+// endReservation terminates the instances in a Capacity Block. Instances in other reservations become on-demand
+// instances.
 func (w *state) endReservation(r *ReservationConfig) {
 	for _, i := range w.history {
 		switch {

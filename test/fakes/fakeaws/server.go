@@ -5,18 +5,17 @@ import (
 	"net/http"
 )
 
-// Options are what a server works with. The zero value is a server on the wall clock without
-// Kubernetes.
+// Options configures a server. With the zero value, the server uses the wall clock and creates no Kubernetes nodes.
 type Options struct {
-	// Nodes may be nil: instances then never become nodes.
+	// Nodes may be nil, in which case instances never become nodes.
 	Nodes Nodes
-	// Clock is the wall clock if nil.
+	// Clock defaults to the wall clock.
 	Clock Clock
-	// Log is silent if nil.
+	// Log may be nil, in which case nothing is logged.
 	Log *slog.Logger
 }
 
-// Server is an http.Handler that answers for the services and, under /admin, for itself.
+// Server is an http.Handler that serves the AWS services, and its own administrative API under /admin.
 type Server struct {
 	state *state
 	calls recorder

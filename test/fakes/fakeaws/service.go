@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// The services, as signatures name them.
+// These are the names of the services in request signatures.
 const (
 	serviceAutoScaling = "autoscaling"
 	serviceEC2         = "ec2"
@@ -63,7 +63,7 @@ func credential(authorization string) string {
 	return strings.TrimSpace(value)
 }
 
-// guess is for requests without a usable signature.
+// guess determines the service of a request that has no usable signature.
 func guess(r *http.Request, p params) string {
 	switch {
 	case strings.HasPrefix(r.Header.Get("X-Amz-Target"), "AWSPriceListService."):

@@ -30,7 +30,7 @@ type state struct {
 	activities int
 	groups     map[string]*group
 	instances  map[string]*instance
-	history    []*instance // all ever, oldest first
+	history    []*instance // history has all instances that were ever launched, oldest first.
 	tokens     map[string]*launchRecord
 	faults     faults
 	queue      queue

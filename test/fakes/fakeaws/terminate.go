@@ -19,7 +19,7 @@ func (w *state) terminate(i *instance, by string) *activity {
 	return i.terminate
 }
 
-// terminated takes the instance from its group and its node from the cluster.
+// terminated removes the instance from its group, and its node from the cluster.
 func (w *state) terminated(i *instance) {
 	now := w.clock.Now()
 	i.State, i.TerminatedAt = Terminated, &now
@@ -45,7 +45,7 @@ type terminateRequest struct {
 	decrement bool
 }
 
-// terminateInGroup terminates all of the named instances, or refuses and touches none.
+// terminateInGroup either terminates all of the named instances, or returns an error and terminates none.
 func (w *state) terminateInGroup(req terminateRequest) ([]*activity, error) {
 	victims, err := w.findVictims(req)
 	if err != nil {
@@ -94,7 +94,8 @@ func (w *state) findVictims(req terminateRequest) ([]*instance, error) {
 	return out, nil
 }
 
-// interrupt gives a spot instance notice; after it the instance is taken away and the group replaces it.
+// interrupt sends an interruption notice for a Spot instance. After the notice period, the instance is terminated and
+// the group replaces it.
 func (w *state) interrupt(id string, notice time.Duration) error {
 	i, err := w.aliveInstance(id)
 	if err != nil {
@@ -109,7 +110,7 @@ func (w *state) interrupt(id string, notice time.Duration) error {
 	return nil
 }
 
-// fail breaks an instance's hardware, which no notice announces.
+// fail simulates a hardware failure, which comes without any notice.
 func (w *state) fail(id string) error {
 	i, err := w.aliveInstance(id)
 	if err != nil {

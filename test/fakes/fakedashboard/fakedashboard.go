@@ -15,7 +15,7 @@ import (
 
 // Server answers for the dashboards. The IDs of jobs begin with the name of their RayJob.
 type Server struct {
-	URL string // of the proxy
+	URL string // URL is the address of the proxy.
 
 	server *http.Server
 
@@ -24,10 +24,10 @@ type Server struct {
 	served map[string]bool   // hosts of heads with a Serve application
 }
 
-// Start starts a server on a free port of this machine. Stop it.
+// Start starts a server on a free port of this machine. The caller must call Stop.
 func Start(ctx context.Context) (*Server, error) { return Listen(ctx, "127.0.0.1:0") }
 
-// Listen starts a server on an address. Stop it.
+// Listen starts a server on an address. The caller must call Stop.
 func Listen(ctx context.Context, address string) (*Server, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", address)
 	if err != nil {

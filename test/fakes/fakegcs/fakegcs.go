@@ -27,21 +27,21 @@ type Server struct {
 
 	mu      sync.Mutex
 	reply   *autoscalerpb.GetClusterStatusReply
-	values  map[string]string // of its key-value store
+	values  map[string]string // values is the key-value store.
 	token   string
 	passive int           // how many more calls are refused
 	slow    bool          // calls are not answered
 	dead    bool          // connections are refused
-	busy    func() bool   // asked at the instant of an idle drain
-	calls   int           // other than reads of the key-value store
-	dials   int           // that were accepted
-	drains  []DrainedNode // that were accepted
+	busy    func() bool   // busy is called at the moment of an idle drain.
+	calls   int           // calls does not count reads of the key-value store.
+	dials   int           // dials counts the accepted connections.
+	drains  []DrainedNode // drains has the accepted requests.
 }
 
 // DrainedNode is an accepted DrainNode request.
 type DrainedNode = *autoscalerpb.DrainNodeRequest
 
-// Start starts a server in this process, without a port. Stop it.
+// Start starts a server in this process, without a port. The caller must call Stop.
 func Start(opts ...grpc.ServerOption) *Server {
 	s := &Server{
 		listener: bufconn.Listen(1 << 20),

@@ -23,7 +23,7 @@ type Proxy struct {
 	conns map[net.Conn]bool
 }
 
-// StartProxy starts a proxy on a free port. Stop it.
+// StartProxy starts a proxy on a free port. The caller must call Stop.
 func StartProxy(ctx context.Context) (*Proxy, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -83,7 +83,7 @@ func (p *Proxy) keep(c net.Conn, is bool) {
 	_ = c.Close()
 }
 
-// Bytes of SOCKS5; see RFC 1928.
+// These are byte values of the SOCKS5 protocol. See RFC 1928.
 const (
 	version     = 5
 	noAuth      = 0

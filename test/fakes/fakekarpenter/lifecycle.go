@@ -36,9 +36,9 @@ const (
 type Claim struct {
 	*unstructured.Unstructured
 
-	next       time.Time     // when the controllers take their next step
-	pause      time.Duration // after the next failed launch
-	providerID string        // is known before the status has it
+	next       time.Time     // next is when the controllers take their next step.
+	pause      time.Duration // pause is the wait after the next failed launch.
+	providerID string        // providerID is known here before it appears in the status.
 	registered bool
 }
 
@@ -110,7 +110,8 @@ func (k *Karpenter) watch(c *Claim) {
 	}
 	lifetime, err := time.ParseDuration(c.text("spec", "expireAfter"))
 	isExpired := err == nil && c.age() > lifetime
-	// Karpenter notices the loss of an instance only by its node, so it waits for one that was lost before it had registered.
+	// Karpenter notices the loss of an instance only through its node. If the instance is lost before it has
+	// registered, Karpenter keeps waiting for it.
 	if isExpired || c.registered && !exists || !c.registered && c.age() > registrationTimeout {
 		k.delete(c)
 	}

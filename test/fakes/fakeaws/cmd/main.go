@@ -22,7 +22,7 @@ import (
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
-// shutdownGrace is how long calls under way may take after the signal.
+// shutdownGrace is how long running calls may take after the signal.
 const shutdownGrace = 3 * time.Second
 
 type options struct {
@@ -90,13 +90,13 @@ func serve(ctx context.Context, listener net.Listener, handler http.Handler) err
 	grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownGrace)
 	defer cancel()
 	if err := server.Shutdown(grace); err != nil {
-		// A slow response may outlast the grace; its client gets no answer then.
+		// A slow response may take longer than the grace period. Its client then gets no response.
 		return server.Close()
 	}
 	return nil
 }
 
-// kubeNodes is nil, and not an empty KubeNodes, when there is no cluster.
+// kubeNodes returns a nil interface, rather than an empty KubeNodes, if there is no cluster.
 func kubeNodes(kubeconfig string, log *slog.Logger) (fakeaws.Nodes, error) {
 	cfg, err := rest.InClusterConfig()
 	if kubeconfig != "" {

@@ -32,10 +32,10 @@ var LaunchActions = []string{
 // Resources are what a call uses and creates.
 type Resources struct {
 	Region       string
-	Existing     map[string]map[string]string // tags by type; a type that the call does not use is absent
-	Requested    map[string]map[string]string // tags that the call sets
-	Shared       []string                     // types of resources that another account owns
-	Owner        string                       // of the image, such as amazon
+	Existing     map[string]map[string]string // Existing has the tags for each resource type that the call uses.
+	Requested    map[string]map[string]string // Requested has the tags that the call sets.
+	Shared       []string                     // Shared lists the resource types that another account owns.
+	Owner        string                       // Owner is the owner of the image, such as amazon.
 	InstanceType string
 	NodeRole     string
 }
