@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// left is a process that a detached cluster has left running. Process IDs are reused, so the executable and the start time are needed to
-// identify it.
+// left is a process that a detached cluster has left running. Process IDs are reused, so the executable and the start
+// time are needed to identify it.
 type left struct {
 	Name    string `json:"name"`
 	Pid     int    `json:"pid"`

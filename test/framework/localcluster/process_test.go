@@ -301,7 +301,7 @@ func TestPortInUse(t *testing.T) {
 }
 
 func TestPortBlock(t *testing.T) {
-	var one, another portBlock // as of two processes
+	var one, another portBlock // These stand for the blocks of two processes.
 	seen := map[int]bool{}
 	for k := range 40 {
 		block := &one
