@@ -26,9 +26,9 @@ type group struct {
 	price              float64
 	instances          []*instance
 	serial             int
-	outOfCapacityUntil time.Time // until when launches fail
-	available          int       // instances that can be launched nevertheless
-	throttledUntil     time.Time // until when launches are throttled
+	outOfCapacityUntil time.Time // Launches fail until this time.
+	available          int       // This many instances can be launched nevertheless.
+	throttledUntil     time.Time // Launches are throttled until this time.
 	min                int       // minimum size in the configuration
 	lastLost           time.Time // when an instance was last lost
 }
@@ -38,20 +38,20 @@ type instance struct {
 	lastNotReady time.Time // when its node was last not Ready
 	lastLate     time.Time // when its node last lacked the label of feature discovery, or had the taint of Cilium
 
-	labels, annotations map[string]string // of its NodeClaim
+	labels, annotations map[string]string // These belong to its NodeClaim.
 
 	id, request string
 	token       string
 	launched    time.Time
 	listedFrom  time.Time // when it appears in the listing
-	registers   time.Time // when its node registers; zero: never
-	advertises  time.Time // when its node advertises GPUs; zero: never
-	terminates  time.Time // when it disappears after its termination; zero: it runs
+	registers   time.Time // registers is when its node registers, or zero for never.
+	advertises  time.Time // advertises is when its node advertises GPUs, or zero for never.
+	terminates  time.Time // terminates is when it disappears, or zero while it is running.
 	node        string
 
 	joined          time.Time
-	lastUsed        time.Time // when pods last ran on it; zero: never
-	lastUsedOrReady time.Time // the same, or when it became usable
+	lastUsed        time.Time // lastUsed is when pods last ran on it, or zero for never.
+	lastUsedOrReady time.Time // lastUsedOrReady is lastUsed, or else when it became usable.
 }
 
 // launch is the result of a launch, by its token.

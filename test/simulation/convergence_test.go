@@ -12,8 +12,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// unfinished makes another decision on the current state. It returns what is left to do, which instances are unused, or
-// which status is wrong; "" if nothing.
+// unfinished makes another decision on the current state. It describes any work that is left, any unused instances, and
+// any wrong status. It returns "" if the state is stable.
 func (w *world) unfinished(t *testing.T) string {
 	t.Helper()
 	m := state.New(w.config)
@@ -58,7 +58,8 @@ func (w *world) unfinished(t *testing.T) string {
 	return ""
 }
 
-// unusedInstances returns the instances that run nothing, and that no gang waits for and no minimum requires.
+// unusedInstances returns the instances that run no pods, unless a gang is waiting for them or a minimum size requires
+// them.
 func (w *world) unusedInstances() string {
 	var idle []string
 	warm := map[string]int{}

@@ -13,8 +13,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// TestCrashAtEveryWrite runs each test case without faults, and then twice for each write: the manager crashes before
-// it, and after it but before the response. The result must always be the same.
+// TestCrashAtEveryWrite runs each test case without faults, and then twice for each write. The manager crashes once
+// before the write, and once between the write and its response. The result must always be the same.
 func TestCrashAtEveryWrite(t *testing.T) {
 	makeCheckers(t)
 	tests := maps.Clone(crashTests)
@@ -115,7 +115,8 @@ func deleteCluster(name string) func(*world) {
 	return func(w *world) { w.clusters.drop(w.clusters.get("ml/" + name)) }
 }
 
-// karpenterCrashTests also run with the provider karpenter. Together they have every kind of its writes.
+// karpenterCrashTests also run with the provider karpenter. Together, they cover every kind of write that this provider
+// makes.
 var karpenterCrashTests = []string{
 	"buy nodes for head and workers, and terminate them", "use the second node group if the first has no capacity", "replace a lost node",
 }

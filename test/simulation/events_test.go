@@ -22,10 +22,10 @@ import (
 type eventSource struct {
 	w          *world
 	base, more *rand.Rand
-	latest     *rand.Rand // nil for the seeds in testdata/basic-seeds
-	sharing    *rand.Rand // nil for these and the seeds in testdata/seeds
-	trouble    *rand.Rand // nil for these and the seeds in testdata/sharing-seeds
-	repairs    []func()   // of troubleEvents, the oldest first
+	latest     *rand.Rand // latest is nil for the seeds in testdata/basic-seeds.
+	sharing    *rand.Rand // sharing is also nil for the seeds in testdata/seeds.
+	trouble    *rand.Rand // trouble is also nil for the seeds in testdata/sharing-seeds.
+	repairs    []func()   // repairs undo the troubleEvents, oldest first.
 }
 
 // eventKind is a kind of event. rate is how often it occurs in 1000 seconds.
@@ -34,7 +34,8 @@ type eventKind struct {
 	do   func(h *eventSource)
 }
 
-// Each list has a random source of its own, so that a new kind in one does not change when those of another occur.
+// Each list has its own random source, so that adding a kind of event to one list does not change when the events in
+// another list occur.
 var baseEvents, moreEvents, latestEvents, sharingEvents = []eventKind{
 	{12, (*eventSource).createCluster},
 	{6, (*eventSource).deleteCluster},

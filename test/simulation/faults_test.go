@@ -25,8 +25,8 @@ const (
 	crashAfter        // the manager crashes after the effect
 )
 
-// faultSource draws the faults of calls. They depend on the seed, the call and how often it was made, and not on other
-// goroutines. The keys of calls are part of that: changing a key changes what a seed does.
+// faultSource chooses the faults of calls at random. A fault depends on the seed, the call and how often the call was
+// made, but not on other goroutines. Calls are identified by their keys, so changing a key changes what a seed does.
 type faultSource struct {
 	seed uint64
 
@@ -35,7 +35,8 @@ type faultSource struct {
 	off   bool // there are no faults
 	basic bool // there are only the faults of testdata/basic-seeds
 
-	// The number of writes, and the one at which the manager crashes, from 1; 0: none.
+	// writes counts the writes so far. crashAtWrite is the write at which the manager crashes, counted from 1, or 0 for
+	// none.
 	writes, crashAtWrite int
 	crash                fault
 }
@@ -76,11 +77,11 @@ func (d *faultSource) turnOff() {
 // process is one process of the manager. Its calls have no effect after it has crashed.
 type process struct {
 	w      *world
-	ctx    context.Context //nolint:containedctx // of the process
+	ctx    context.Context //nolint:containedctx // It lasts as long as the process.
 	cancel context.CancelFunc
 
 	started     time.Time
-	pausedUntil time.Time     // as by SIGSTOP
+	pausedUntil time.Time     // The process is stopped until this time, as if by SIGSTOP.
 	lostLease   chan struct{} // closed when another process may become the leader
 }
 
@@ -107,8 +108,8 @@ func (w *world) isThrottled() (is bool) {
 	return is
 }
 
-// call runs a call of the manager with its latency and fault. lost is the error if the call or its response is lost,
-// refused the error of a conflict.
+// call runs one of the manager's calls with its latency and fault. It returns lost if the call or its response is lost,
+// and refused in case of a conflict.
 func (l *process) call(ctx context.Context, key string, writes bool, lost, refused error, effect func() error) error {
 	l.awaitContinue()
 	if writes && l.hasLostLease() {

@@ -22,7 +22,7 @@ type gang struct {
 	rank           int            // This orders the priority classes.
 	suspended      bool           // suspended by its user
 	min            map[string]int // minimum number of pods, by group
-	gpus           int64          // requested by the minimum, in thousandths
+	gpus           int64          // gpus is what the minimum requests, in thousandths of a GPU.
 	desired        int64          // GPUs requested by all replicas, in thousandths
 	bound          map[string]int // bound pods that are not terminating, by group
 	boundPods      int
@@ -137,8 +137,8 @@ func terminated(p *corev1.Pod) bool {
 	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 }
 
-// use returns the GPUs, in thousandths, that bound pods of a queue and its descendants use, without those of one gang.
-// onlyFixed counts only pods that cannot be preempted.
+// use returns how many GPUs, in thousandths, the bound pods of a queue and its descendants use, leaving out one gang.
+// With onlyFixed, it counts only the pods that cannot be preempted.
 func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64) {
 	for _, p := range w.pods.list() {
 		if p.Spec.NodeName == "" || p.DeletionTimestamp != nil || terminated(p) || queueOf(p) == "" || p.UID == but {
@@ -155,8 +155,9 @@ func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64
 	return milliGPU
 }
 
-// evictableFor returns the GPUs, in thousandths, that a gang may take from preemptible work in a queue and its descendants:
-// from lower priorities in its own queue, and from other queues that are above their quotas.
+// evictableFor returns how many GPUs, in thousandths, a gang may take from preemptible workloads in a queue and its
+// descendants. It may take them from lower priorities in its own queue, and from other queues that are above their
+// quotas.
 func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
 	for _, other := range w.gangs() {
 		if other.nonPreemptible || !w.isBelow(other.queue, queue) {

@@ -43,7 +43,8 @@ func (w *world) checkBind(p *corev1.Pod) {
 	}
 }
 
-// maxRepeats is how often the manager may make the same call in repeatWindow. More of them are a loop without back-off.
+// maxRepeats is how often the manager may make the same call within repeatWindow. More calls indicate a loop without
+// back-off.
 const maxRepeats, repeatWindow = 60, 10 * time.Second
 
 // repeats counts how often a call was made.
@@ -108,10 +109,10 @@ func (w *world) checkTerminate(g *group, i *instance) {
 		return // incomplete purchases are terminated at once
 	}
 	const second = time.Second
-	// times in the API have seconds
+	// The API stores times in whole seconds.
 	age, quiet := time.Since(i.launched)+2*second, time.Since(i.lastUsedOrReady)+2*second
 	late := age >= timeout && (i.lastUsedOrReady.IsZero() || time.Since(i.joined) < watchLag ||
-		// it became usable during the call
+		// The node became usable during the call.
 		i.lastUsed.IsZero() && time.Since(latest(i.lastUsedOrReady, i.lastLate)) < watchLag)
 	broken := late || age >= timeout && time.Since(i.lastNotReady) < watchLag // it does not count for the minimum
 	if g.size()-1 < g.min && !broken && time.Since(g.lastLost) > watchLag {
@@ -120,10 +121,10 @@ func (w *world) checkTerminate(g *group, i *instance) {
 	switch {
 	case late:
 	case age >= 5*time.Minute && i.lastUsed.IsZero() && (i.node == "" || time.Since(i.joined) < watchLag):
-		// its CapacityRequest was deleted
+		// Its CapacityRequest was deleted.
 	case !i.lastUsedOrReady.IsZero() && quiet >= idleAfter:
 	case w.cordoned(i.node) && time.Since(latest(i.lastUsed, i.joined))+2*second >= idleAfter: // it cannot be used
-	case w.cordoned(i.node) && w.hasWaitedSince(time.Now().Add(-maxDraining), ""): // for its replacement
+	case w.cordoned(i.node) && w.hasWaitedSince(time.Now().Add(-maxDraining), ""): // A gang has waited for its replacement.
 	case time.Since(w.gaveWay[i.id]) < maxDraining && w.hasWaitedSince(w.gaveWay[i.id].Add(-watchLag), ""):
 		// An empty node that counts against a scaling limit gives way to work that waits.
 	default:
@@ -187,8 +188,8 @@ func (w *world) partlyLaunched() map[string]bool {
 }
 
 const (
-	// maxPartial is how long a gang may be partly bound that was never complete, while no node starts. The manager
-	// waits a minute for capacity and then evicts the gang; it may crash once and repeat that.
+	// maxPartial is how long a gang that was never complete may stay partly bound while no node is starting. The
+	// manager waits a minute for capacity and then evicts the gang. It may crash once and have to repeat that.
 	maxPartial = 3 * time.Minute
 	// maxPartialPurchase is how long instances of an incomplete purchase may exist.
 	maxPartialPurchase = time.Minute
@@ -197,8 +198,8 @@ const (
 	maxDraining = 2 * time.Minute
 )
 
-// checkDurations checks states that may not last. uptime is how long the manager ran since the last check; the time
-// without a manager does not count.
+// checkDurations checks for states that must not last. alive is how long the manager has run since the last check,
+// because time without a manager does not count.
 func (w *world) checkDurations(alive time.Duration) {
 	w.checkOverLimit()
 	w.observeGains()
@@ -206,8 +207,8 @@ func (w *world) checkDurations(alive time.Duration) {
 	for _, g := range w.gangs() {
 		// A gang that was complete may wait for the replacement of a lost node.
 		w.wasComplete[g.uid] = w.wasComplete[g.uid] || g.isComplete()
-		// If a manager dies in a bind and pods are replaced before the next one runs, nothing tells an unfinished bind
-		// from lost pods. capmgr must not stop work that may have run.
+		// If a manager dies during a bind and pods are replaced before the next manager runs, an unfinished bind cannot
+		// be told apart from lost pods. capmgr must then not stop a workload that may have been running.
 		if alive == 0 && g.boundPods > 0 && w.partialFor[g.uid] <= time.Second && w.lastPods[g.uid] != g.pods {
 			w.wasComplete[g.uid] = true
 		}

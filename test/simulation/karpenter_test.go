@@ -21,8 +21,9 @@ import (
 	"github.com/capmgr/capmgr/test/fakes/fakekarpenter"
 )
 
-// nodeClaims is a Karpenter between the manager and the node groups of a world. The manager runs the real provider karpenter.
-// All calls of the Karpenter are made with the lock of the world, and so its calls of the cloud are too.
+// nodeClaims puts a fake Karpenter between the manager and the node groups of a world. The manager runs the real
+// provider karpenter. The world's lock is held during all calls to the fake Karpenter, and therefore also during its
+// calls to the cloud.
 type nodeClaims struct {
 	w         *world
 	karpenter *fakekarpenter.Karpenter
@@ -68,7 +69,8 @@ func (n *nodeClaims) delay(claim string) time.Duration {
 	return time.Duration(100+r.IntN(2000)) * time.Millisecond
 }
 
-// Launch launches the instance of a NodeClaim. No NodeClaim may get a second one, unless the manager never had the first or lost it.
+// Launch launches the instance for a NodeClaim. A NodeClaim must not get a second instance, unless the manager never
+// saw the first one or has lost it.
 func (n *nodeClaims) Launch(c *fakekarpenter.Claim) (string, error) {
 	w, r := n.w, n.requests[c.GetName()]
 	g := w.groups[r.Group.Name]

@@ -164,7 +164,8 @@ func (w *world) groupOf(node string) (*group, *corev1.Node) {
 	return nil, nil
 }
 
-// share returns the part of a node that a pod uses: of its GPUs, or of the scarcest other resource if it has none.
+// share returns the fraction of a node that a pod uses. It is measured by GPUs or, for a pod without GPUs, by the
+// scarcest other resource.
 func share(p *corev1.Pod, n *corev1.Node) float64 {
 	requests := fit.Requests(p)
 	allocatable, _ := fit.Allocatable(n)

@@ -20,8 +20,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// runManager starts the manager again each time it has crashed or lost its lease. A process that was paused and has
-// lost its lease may still run beside the next one, but not beside a third.
+// runManager restarts the manager each time it crashes or loses its lease. A process that was paused and has lost its
+// lease may still run beside the next process, but there are never three at once.
 func (w *world) runManager(ctx context.Context) {
 	previous := make(chan struct{})
 	close(previous)
@@ -158,8 +158,8 @@ func (l *process) now() time.Time {
 	return time.Now()
 }
 
-// checkers are created once for all simulations. Processes of the manager use the first two in turn, unfinished the
-// third.
+// checkers are created once for all simulations. The manager's processes take turns using the first two, and unfinished
+// uses the third.
 var checkers [3]*fit.Checker
 
 func makeCheckers(t *testing.T) {

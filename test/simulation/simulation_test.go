@@ -76,7 +76,7 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
-// seedsIn returns the seeds in a file of testdata. A short run leaves them out, and has only the seeds that the flags select.
+// seedsIn returns the seeds in a testdata file. A short run skips them, and uses only the seeds that the flags select.
 func seedsIn(t *testing.T, file, text string) (seeds []uint64) {
 	t.Helper()
 	if testing.Short() {
@@ -96,8 +96,8 @@ func seedsIn(t *testing.T, file, text string) (seeds []uint64) {
 	return seeds
 }
 
-// eventSet is a set of events and faults. New kinds make a new set, so that the seeds which failed before still do the
-// same.
+// eventSet is a set of events and faults. New kinds of events go into a new set, so that seeds that failed in the past
+// still behave the same.
 type eventSet int
 
 const (

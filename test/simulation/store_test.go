@@ -70,7 +70,7 @@ func (s *store[T]) list() []T {
 	return s.order
 }
 
-// memo keeps what the invariants compute from objects in every second.
+// memo caches values that the invariants would otherwise compute from the same objects every second.
 type memo[O, V any] map[*O]V
 
 func (m *memo[O, V]) of(o *O, compute func(*O) V) V {

@@ -13,7 +13,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// troubleEvents are mistakes and delays of others. Each lasts until a later event repairs it.
+// troubleEvents are mistakes and delays that other components and users cause. Each lasts until a later event repairs
+// it.
 var troubleEvents = []eventKind{
 	{2, (*eventSource).hangPod},
 	{1, (*eventSource).killNode},
@@ -134,11 +135,11 @@ func (h *eventSource) protectRunning() {
 	h.repairs = append(h.repairs, func() { set("") })
 }
 
-// gains has what is needed to tell whether stopping a gang may help another one.
+// gains holds what is needed to tell whether stopping one gang could help another.
 type gains struct {
 	worked     map[types.UID]bool // gangs that were complete since they last had no pod
 	lastWaited map[types.UID]time.Time
-	overLimit  map[string]time.Time // when queues last were
+	overLimit  map[string]time.Time // overLimit has when each queue was last over its limit.
 }
 
 func (w *world) observeGains() {
@@ -174,8 +175,8 @@ func (w *world) mayEverStart(g *gang) bool {
 	})
 }
 
-// checkGain checks that a gang that could go on loses a pod only while another one waits that can start, or to
-// enforce a limit.
+// checkGain checks that a gang that could keep running loses a pod only to enforce a limit, or while another gang that
+// can start is waiting.
 func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	const lag = 3 * time.Minute // from a watch event to the last attempt of an eviction
 	unheld := slices.ContainsFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","),
@@ -194,7 +195,7 @@ func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	w.violation("evicted %s of %s, although no other gang waits that can start", p.Name, g.name)
 }
 
-// hasWaitedSince reports whether any gang but one has lacked pods after a time.
+// hasWaitedSince reports whether any gang other than except has lacked pods since the given time.
 func (w *world) hasWaitedSince(since time.Time, except types.UID) bool {
 	for uid, at := range w.gains.lastWaited {
 		if uid != except && at.After(since) {

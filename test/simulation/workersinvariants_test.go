@@ -57,7 +57,7 @@ func (w *workersWorld) checkWrite(old, now *rayv1.RayCluster) {
 	}
 	if record, err := ray.ReadRecord(old.Annotations); err == nil && *a.Replicas != *b.Replicas {
 		for _, pod := range record["w"].Deleted {
-			// otherwise another writer has removed the name
+			// If the name is not listed, another writer has removed it.
 			listed := slices.Contains(a.ScaleStrategy.WorkersToDelete, pod)
 			if listed && slices.ContainsFunc(w.pods, func(p *corev1.Pod) bool { return p.Name == pod }) {
 				w.violation("%s: changed before %s in workersToDelete was deleted", name, pod)
@@ -144,7 +144,7 @@ func (w *workersWorld) checkIdleFirst(rc *rayv1.RayCluster, added []*corev1.Pod)
 				o.DeletionTimestamp != nil || slices.Contains(added, o) || rc.Spec.WorkerGroupSpecs[0].NumOfHosts > 1 {
 				continue
 			}
-			// draining cannot be undone
+			// Draining cannot be undone.
 			askedBefore := n.draining && n.drainRequested.Before(idle.changed.Add(settledAfter))
 			if !idle.busy && !idle.draining && time.Since(idle.changed) > settledAfter && !askedBefore {
 				w.violation("%s: removed busy worker %s, although %s is idle for %s",

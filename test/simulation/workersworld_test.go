@@ -43,18 +43,20 @@ type workersWorld struct {
 	headDownUntil     map[string]time.Time // until when the head does not respond, by cluster
 	headStatuses      map[string]gcs.HeadStatus
 
-	// worker groups in Git, by cluster; only for those managed by GitOps
+	// manifests has the worker group in Git for each cluster that GitOps manages.
 	manifests map[string]rayv1.WorkerGroupSpec
 
 	grants       map[string]grant // by cluster
 	userReplicas map[string]int32 // replicas that users requested last, by cluster
 
-	// whether others changed the spec since the last complete reconciliation, by cluster
+	// writtenByOthers records for each cluster whether others have changed its spec since the last complete
+	// reconciliation.
 	writtenByOthers map[string]bool
 
 	selfHeal bool // GitOps tools revert all changes
 
-	// writes of capmgr against the manifest, minus changed grants, by cluster
+	// fieldConflicts counts for each cluster how often capmgr has written against the manifest, minus the changes of
+	// its grants.
 	fieldConflicts map[string]int
 
 	configMaps    corev1client.ConfigMapsGetter // where the manager saves its state
@@ -172,7 +174,7 @@ type workersClient struct {
 	client.Client
 	kubernetes.Interface
 	w   *workersWorld
-	ctx context.Context //nolint:containedctx // of the process
+	ctx context.Context //nolint:containedctx // It lasts as long as the process.
 }
 
 // Status resolves the ambiguity between the two embedded interfaces.

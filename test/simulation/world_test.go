@@ -45,7 +45,7 @@ type world struct {
 	groups         map[string]*group
 	nodeClaims     *nodeClaims // nil unless the node groups have the provider karpenter
 	tokens         map[string]*launch
-	clientTokens   map[string][]string // by CapacityRequest, also of deleted ones
+	clientTokens   map[string][]string // clientTokens has the tokens of each CapacityRequest, even deleted ones.
 
 	bindsForbidden map[string]bool // gangs for which an admission policy rejects binds, by name
 	deletedByHand  map[string]bool // groups of shared GPUs whose holder was deleted by hand
@@ -54,15 +54,15 @@ type world struct {
 
 	hanging       map[types.UID]bool // pods that do not terminate
 	gains         gains
-	parentChanged time.Time // of any queue
+	parentChanged time.Time // parentChanged is when the parent of any queue last changed.
 	podGPUs       memo[corev1.Pod, int64]
 	rayGroups     memo[rayv1.RayCluster, []snapshot.Subgroup]
 	labelDelay    time.Duration // see labelLate; 0: nodes get no such label
 
-	// Until when all calls are rejected because there are too many.
+	// Until these times, all calls are throttled.
 	apiThrottledUntil, cloudThrottledUntil time.Time
 
-	// when the limit of a queue changed or a gang was suspended, by name
+	// limitsChanged has, by name, when the limit of a queue changed or a gang was suspended.
 	limitsChanged map[string]time.Time
 
 	protected  map[string]time.Time // since when nodes have the do-not-disrupt annotation
@@ -80,18 +80,19 @@ type world struct {
 	launches     []time.Time          // when the manager launched instances
 
 	occupied map[string]bool    // nodes with pods
-	calls    map[string]repeats // of the manager, by object and verb
+	calls    map[string]repeats // calls counts the manager's calls by object and verb.
 
 	faultsEnded bool     // faults and events have ended
 	violations  []string // see violation
 	log         []string
 	starts      int
 	truncated   int      // cycles that left gangs to the next one
-	leader      *process // of the manager; nil if none runs
+	leader      *process // leader is the manager's process, or nil if none is running.
 	gangsAt     uint64   // value of changes for cachedGangs
 	cachedGangs []*gang  // see gangs
 
-	// What depends only on objects is computed again when they have changed. These are values of changes.
+	// Values that depend only on objects are recomputed when the objects change. These fields hold the value of changes
+	// at the last computation.
 	reconciledAt, occupiedAt, overLimitAt uint64
 	queuesOverLimit                       []string
 }
