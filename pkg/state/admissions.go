@@ -21,7 +21,7 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 	a := r.saved.Admission
 	if a == (snapshot.Admission{}) {
 		if before == nil && !r.saved.Readmitted {
-			before = whenBound(g, defaults)
+			before = gangAsBound(g, defaults)
 		}
 		if before == nil || before.Ray.Surge || !runs(before) {
 			return
@@ -51,9 +51,9 @@ func RightsOf(g *snapshot.Gang) string {
 	return fmt.Sprintf("%s,%d,preemptible", g.Queue, g.Priority)
 }
 
-// whenBound returns a version of the gang with the queue and priority that applied when its first running pod was
+// gangAsBound returns a version of the gang with the queue and priority that applied when its first running pod was
 // bound. It returns nil if they are unknown.
-func whenBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
+func gangAsBound(g *snapshot.Gang, defaults defaultQueues) *snapshot.Gang {
 	k := slices.IndexFunc(g.Members, isBound)
 	if k < 0 {
 		return nil

@@ -101,7 +101,7 @@ func (b *purchaseBuilder) assignNodes(group string, nodes []*snapshot.Node) map[
 		// A node that the status names but that no longer exists is not replaced. The scheduler reports it as lost.
 		missing := int(r.Spec.Nodes[k].Count) - len(named)
 		unassigned = slices.DeleteFunc(unassigned, func(n *snapshot.Node) bool {
-			if missing <= 0 || n.Object.CreationTimestamp.Before(&r.CreationTimestamp) || runsOthers(n, gangOf(r)) {
+			if missing <= 0 || n.Object.CreationTimestamp.Before(&r.CreationTimestamp) || runsOtherGangs(n, gangOf(r)) {
 				return false
 			}
 			missing--
@@ -122,8 +122,8 @@ func byAge(x, y *snapshot.Node) int {
 	return cmp.Or(x.Object.CreationTimestamp.Compare(y.Object.CreationTimestamp.Time), cmp.Compare(x.Name, y.Name))
 }
 
-// runsOthers reports whether a node runs pods that belong neither to the node itself nor to the given gang.
-func runsOthers(n *snapshot.Node, gang snapshot.GangID) bool {
+// runsOtherGangs reports whether a node runs pods that belong neither to the node itself nor to the given gang.
+func runsOtherGangs(n *snapshot.Node, gang snapshot.GangID) bool {
 	return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && p.Gang != gang })
 }
 

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// preemptionsToldFor is how long the statuses of the preemptor and its victims mention a preemption.
-	preemptionsToldFor = time.Hour
+	// preemptionReportPeriod is how long the statuses of the preemptor and its victims mention a preemption.
+	preemptionReportPeriod = time.Hour
 	// maxSavedDisplacements limits the size of the ConfigMap. After a restart, the gangs beyond this number no longer
 	// mention their preemptions.
 	maxSavedDisplacements = 200
@@ -49,7 +49,7 @@ func (d *preemptionDetails) add(p *snapshot.RecentPreemption, other snapshot.Obj
 // setRecentPreemptions tells a gang about the preemptions that it has taken part in, until they expire.
 func (r *gangRecord) setRecentPreemptions(g *snapshot.Gang, isBefore func(time.Time) bool) {
 	expire := func(p *snapshot.RecentPreemption, details *preemptionDetails) {
-		if p.Other == "" || !isBefore(p.At.Add(preemptionsToldFor)) {
+		if p.Other == "" || !isBefore(p.At.Add(preemptionReportPeriod)) {
 			*p, *details = snapshot.RecentPreemption{}, preemptionDetails{}
 		}
 	}

@@ -19,7 +19,7 @@ func TestOnlyPodsThatLeaveCountAsLost(t *testing.T) {
 	if want := (snapshot.RecentPreemption{Other: "job/ml/urgent", Pods: 2, At: takeover}); g.LostPods != want {
 		t.Errorf("got %+v, want %+v", g.LostPods, want)
 	}
-	r.setRecentPreemptions(g, takeover.Add(preemptionsToldFor).Before)
+	r.setRecentPreemptions(g, takeover.Add(preemptionReportPeriod).Before)
 	if g.LostPods.Other != "" || r.saved != (SavedGang{}) {
 		t.Errorf("after its expiry, got %+v and the saved %+v", g.LostPods, r.saved)
 	}

@@ -48,7 +48,7 @@ func (b *gangBuilder) addGangs() []*snapshot.Gang {
 		removed = append(removed, w.gangs...)
 		w.gangs = nil
 		if w.root == key {
-			w.gangs = b.guardedGangsOf(key)
+			w.gangs = b.convertGangsOrMarkInvalid(key)
 		}
 		added = append(added, w.gangs...)
 		for _, g := range w.gangs {
@@ -166,7 +166,7 @@ func (b *gangBuilder) groupByOwners(p *snapshot.Pod, cached *pod, owned ownedGan
 	owners, complete := b.owners.lineageOf(cached.object)
 	job := b.owners.jobs[cached.owner]
 	switch index := owners.gangOwner(); {
-	case !complete && (p.Node == "" || cached.ofApps):
+	case !complete && (p.Node == "" || cached.hasAppsController):
 	case index >= 0 && b.podGroups.gangPodGroup(cached.object) == nil:
 		owned.add(p, owners, index)
 	case job != nil && len(owners) > 0 && b.minMember(job, cached.object) > 0:
@@ -216,7 +216,7 @@ func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 		g.Controller = string(ref.UID)
 	}
 	p.Gang, p.Group = g.ID, "pod"
-	b.priorities.setRights(g, labels, p.Object, owners)
+	b.priorities.setQueueAndPriority(g, labels, p.Object, owners)
 	return g
 }
 
@@ -288,7 +288,7 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 		p.Gang, p.Group = g.ID, "job"
 	}
 	slices.SortFunc(members, oldestFirst)
-	b.priorities.setRights(g, b.labelsOf(owners, members[0].Object), members[0].Object, owners)
+	b.priorities.setQueueAndPriority(g, b.labelsOf(owners, members[0].Object), members[0].Object, owners)
 	setPlacement(g, annotations)
 	g.SingleZone = zonesOf(annotations, j) == v1alpha1.ZonesSingle
 	if pg := b.podGroups.gangPodGroup(members[0].Object); pg != nil {

@@ -53,7 +53,7 @@ func (b *groupBuilder) addNodeGroups() {
 			g.Max = int(*config.MaxNodes)
 		}
 		if config.IsWholeNodePool() { // Its NodePool offers nothing, and the status should blame that and not a limit.
-			g.Max = maxNodesOfMarket
+			g.Max = maxNodesPerMarket
 		}
 		if config.ScaleDownAfterIdle != nil {
 			g.ScaleDownAfterIdle = config.ScaleDownAfterIdle.Duration
@@ -114,7 +114,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 			Zone:     i.Zone,
 			State:    b.instanceState(i),
 			Launched: i.Launched,
-			OrphanOf: b.orphanOf(i),
+			OrphanOf: b.orphanedRequest(i),
 			Queue:    buyers[i.CapacityRequest],
 		})
 	}
@@ -169,12 +169,12 @@ func (b *groupBuilder) instanceState(i cloud.Instance) snapshot.InstanceState {
 	return snapshot.InstancePending
 }
 
-// orphanOf returns the CapacityRequest in an instance's tags if that request no longer accounts for the instance, and "" otherwise. That
+// orphanedRequest returns the CapacityRequest in an instance's tags if that request no longer accounts for the instance, and "" otherwise. That
 // happens if the request was deleted together with its owner. It also happens if a launch failed, and its instances were terminated before
 // the cloud listed this one.
 //
 // An orphan that has registered is an ordinary node. Nothing waits for an orphan that has not.
-func (b *groupBuilder) orphanOf(i cloud.Instance) string {
+func (b *groupBuilder) orphanedRequest(i cloud.Instance) string {
 	namespace, name, tagged := strings.Cut(i.CapacityRequest, "/")
 	if !tagged {
 		return ""

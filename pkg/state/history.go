@@ -16,7 +16,7 @@ type history struct {
 	memories
 }
 
-// historyData holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new
+// memories holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new
 // field is discarded then without any further code.
 type memories struct {
 	records      *gangRecords

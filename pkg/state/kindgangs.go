@@ -82,7 +82,7 @@ func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang 
 	first := oldest(owned.members).Object
 	layout := owned.layout()
 	b.setParts(g, layout, b.podsLeft(owned, layout, root))
-	b.priorities.setRights(g, b.labelsOf(owned.owners, first), first, owned.owners)
+	b.priorities.setQueueAndPriority(g, b.labelsOf(owned.owners, first), first, owned.owners)
 	return g
 }
 

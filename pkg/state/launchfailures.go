@@ -19,9 +19,9 @@ const launchFailureReset = 2 * time.Hour
 // capacity type, or a quota, or a node group. Node groups in the same scope share their failures.
 type launchScope struct{ instanceType, zone, capacityType, quota, group string }
 
-// scopeOf returns what a launch failure applies to. An exceeded quota applies to every zone. An invalid launch template
+// failureScope returns what a launch failure applies to. An exceeded quota applies to every zone. An invalid launch template
 // or a missing permission applies to the whole node group.
-func scopeOf(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
+func failureScope(f *v1alpha1.LaunchFailure, group, quota string) launchScope {
 	switch {
 	case f.InstanceType == "":
 	case f.Reason == v1alpha1.ReasonInsufficientCapacity:
@@ -86,7 +86,7 @@ func launchOutcomes(st v1alpha1.NodeStatus) []v1alpha1.ZoneStatus {
 // addLaunchFailure adds a failed launch to its series.
 func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus, launch v1alpha1.ZoneStatus) {
 	group := st.NodeGroup
-	scope := scopeOf(launch.LaunchFailure, group, b.groups.observed[group].Quota)
+	scope := failureScope(launch.LaunchFailure, group, b.groups.observed[group].Quota)
 	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:

@@ -42,13 +42,13 @@ func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 		case missingWorkers(before, grp.Name) == w.Missing:
 			w.MissingSince = before.Group(grp.Name).Workers.MissingSince
 		}
-		w.Withheld = grp.Gated || g.Ray.CreationError != "" || b.withholds(types.UID(g.Ray.Cluster.UID), w.Index)
+		w.Withheld = grp.Gated || g.Ray.CreationError != "" || b.podsWillNotArrive(types.UID(g.Ray.Cluster.UID), w.Index)
 	}
 }
 
-// withholds reports whether the missing pods of a worker group will not reach capmgr, because its template has scheduling gates, or because
+// podsWillNotArrive reports whether the missing pods of a worker group will not reach capmgr, because its template has scheduling gates, or because
 // another scheduler already has one of its pods.
-func (b *rayGangBuilder) withholds(cluster types.UID, index int) bool {
+func (b *rayGangBuilder) podsWillNotArrive(cluster types.UID, index int) bool {
 	spec, w := &b.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.index.byKey[cluster]
 	return len(spec.Template.Spec.SchedulingGates) > 0 || w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {
 		return !p.ours && p.object.Labels[ray.GroupLabel] == spec.GroupName

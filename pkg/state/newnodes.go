@@ -56,7 +56,7 @@ func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.P
 				func(part v1alpha1.NodeRequest) bool { return part.NodeGroup == n.Group }) {
 			continue
 		}
-		for _, p := range podsOfKind(b.snapshot.Gang(gangOf(r)), n.Allocatable.MilliGPU > 0) {
+		for _, p := range podsByGPURequest(b.snapshot.Gang(gangOf(r)), n.Allocatable.MilliGPU > 0) {
 			if !classes[p.Class] {
 				classes[p.Class], pods = true, append(pods, p.Object)
 			}
@@ -65,9 +65,9 @@ func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.P
 	return pods
 }
 
-// podsOfKind returns the pending and planned pods of a gang that request GPUs or, if gpus is false, that request none. If there are no such
+// podsByGPURequest returns the pending and planned pods of a gang that request GPUs or, if gpus is false, that request none. If there are no such
 // pods, it returns all pending and planned pods.
-func podsOfKind(g *snapshot.Gang, gpus bool) []*snapshot.Pod {
+func podsByGPURequest(g *snapshot.Gang, gpus bool) []*snapshot.Pod {
 	if g == nil {
 		return nil
 	}

@@ -98,7 +98,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 		n.Interruption = snapshot.UnhealthyGPUs
 	}
 	b.setNodeEnd(n, member)
-	n.Interruption = cmp.Or(n.Interruption, b.noticeByDeletion(n), b.replacementNotice(n, member))
+	n.Interruption = cmp.Or(n.Interruption, b.deletionNotice(n), b.replacementNotice(n, member))
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
 	if n.Group == "" {
 		if group := b.groupByLabels(object); group != "" {

@@ -52,9 +52,9 @@ func runsWork(n *snapshot.Node) bool {
 	return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode || p.BlocksNodeRemoval != "" })
 }
 
-// noticeByDeletion returns the interruption that a provider announces by deleting a node, or "" if there is none. A node that
+// deletionNotice returns the interruption that a provider announces by deleting a node, or "" if there is none. A node that
 // capmgr terminates itself is deleted too, but it has the draining taint.
-func (b *nodeBuilder) noticeByDeletion(n *snapshot.Node) string {
+func (b *nodeBuilder) deletionNotice(n *snapshot.Node) string {
 	switch {
 	case n.Object.DeletionTimestamp == nil || n.Draining || !b.Traits(n.Group).DeletesNodesFirst:
 		return ""
@@ -83,7 +83,7 @@ func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 	due := m.outdatedAt
 	for _, g := range b.last.gangs {
 		// The node may have been emptied for a gang. If it were terminated now, that gang's victims would have been evicted for nothing.
-		if claimed := g.VictimsEvictedAt.Add(victimsEvictedFor); claimed.After(due) {
+		if claimed := g.VictimsEvictedAt.Add(victimCapacityReservation); claimed.After(due) {
 			due = claimed
 		}
 	}

@@ -11,9 +11,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// maxNodesOfMarket is the maxNodes of the node groups that ExpandNodePools creates. It is high, so that other limits
+// maxNodesPerMarket is the maxNodes of the node groups that ExpandNodePools creates. It is high, so that other limits
 // apply first.
-const maxNodesOfMarket = 1000
+const maxNodesPerMarket = 1000
 
 // ExpandNodePools returns a copy of a configuration in which each entry for a whole NodePool is replaced by ordinary
 // node groups, one for each market that marketsOf returns for the entry. For example, the entry "gpu" becomes
@@ -66,7 +66,7 @@ func byPricePerGPU(a, b cloud.Market) int {
 // addGroupFor adds the node group for one market of an entry, unless there is one already. It returns the name of the group.
 func addGroupFor(config *v1alpha1.Config, entry *v1alpha1.NodeGroup, m cloud.Market) string {
 	g := entry.DeepCopy()
-	g.InstanceType, g.Karpenter.CapacityType, g.MaxNodes = m.InstanceType, m.CapacityType, new(int32(maxNodesOfMarket))
+	g.InstanceType, g.Karpenter.CapacityType, g.MaxNodes = m.InstanceType, m.CapacityType, new(int32(maxNodesPerMarket))
 	if k := slices.IndexFunc(config.NodeGroups, g.Overlaps); k >= 0 {
 		return config.NodeGroups[k].Name
 	}

@@ -115,8 +115,10 @@ func linkTo(ref *metav1.OwnerReference) link {
 
 func (p *pod) controller() link { return linkOf(p.object) }
 
-// isOfApps reports whether an owner belongs to the API group apps. The kind is not enough, because other groups also have a StatefulSet.
-func isOfApps(ref *metav1.OwnerReference) bool { return strings.HasPrefix(ref.APIVersion, "apps/") }
+// isInAppsGroup reports whether an owner belongs to the API group apps. The kind is not enough, because other groups also have a StatefulSet.
+func isInAppsGroup(ref *metav1.OwnerReference) bool {
+	return strings.HasPrefix(ref.APIVersion, "apps/")
+}
 
 // inheritedLabels are the labels that pods inherit from their owners.
 var inheritedLabels = []string{

@@ -45,7 +45,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
 	lowerMinimum(g)
 	owners, _ := b.owners.lineageOf(first)
-	b.priorities.setRights(g, b.labelsOf(owners, first), first, owners)
+	b.priorities.setQueueAndPriority(g, b.labelsOf(owners, first), first, owners)
 	setPlacement(g, pg.Annotations)
 	setConstraints(g, pg)
 	g.PodSetHash = hashOfMinimum(g)
@@ -151,7 +151,7 @@ func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*s
 	}
 	first := oldest(members).Object
 	owners, _ := b.owners.lineageOf(first)
-	b.priorities.setRights(g, append([]map[string]string{l.Labels}, b.labelsOf(owners, first)...), first, nil)
+	b.priorities.setQueueAndPriority(g, append([]map[string]string{l.Labels}, b.labelsOf(owners, first)...), first, nil)
 	describe(g, labels.Merge(pg.annotations, l.Annotations))
 	b.setParts(g, l, left)
 	return append(gangs, g)

@@ -56,9 +56,9 @@ type pod struct {
 	blocksDrain       string            // This says why the pod's node must not be terminated. See fit.DrainRules.
 	evictionGuard     fit.EvictionGuard // This is what PodDisruptionBudgets say about the pod.
 
-	owner     types.UID // This is the pod's controller. It is empty if the pod has none.
-	ownerKind string
-	ofApps    bool // The controller belongs to the API group apps.
+	owner             types.UID // This is the pod's controller. It is empty if the pod has none.
+	ownerKind         string
+	hasAppsController bool // The controller belongs to the API group apps.
 
 	podGroup      types.UID // This is empty unless the pod belongs to the gang of a PodGroup.
 	lacksPodGroup bool      // The PodGroup that the pod names is not in the cache.
@@ -75,7 +75,7 @@ func (c *settings) newPod(object *corev1.Pod) *pod {
 		p.heldGPU, p.request.MilliGPU = c.reservedGroup(object), 0
 	}
 	if ref := metav1.GetControllerOfNoCopy(object); ref != nil {
-		p.owner, p.ownerKind, p.ofApps = ref.UID, ref.Kind, isOfApps(ref)
+		p.owner, p.ownerKind, p.hasAppsController = ref.UID, ref.Kind, isInAppsGroup(ref)
 		p.hasRole = !p.ours && (c.kinds.IsGang(linkTo(ref).kind) || c.kinds.NamesRole(object.Labels))
 	}
 	return p

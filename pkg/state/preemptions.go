@@ -20,13 +20,13 @@ type Preemption struct {
 }
 
 const (
-	// victimsEvictedFor is how long a gang has a claim to the capacity of its victims.
-	victimsEvictedFor = 10 * time.Minute
+	// victimCapacityReservation is how long a gang has a claim to the capacity of its victims.
+	victimCapacityReservation = 10 * time.Minute
 	// preemptionWindow is the time within which several evictions for a gang count as one preemption. Some victims leave only when they
 	// have finished their work, or at a second attempt.
 	preemptionWindow = time.Minute
-	// preemptionsKeptFor is how long the preemptions of a gang are remembered.
-	preemptionsKeptFor = time.Hour
+	// preemptionRetention is how long the preemptions of a gang are remembered.
+	preemptionRetention = time.Hour
 )
 
 // RecordPreemption records that pods are evicted for a gang. It returns what was recorded before.
@@ -65,11 +65,11 @@ func (h *history) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.Obj
 
 // setPreemption tells a gang about the recent evictions that were made for it.
 func (r *gangRecord) setPreemption(g *snapshot.Gang, isBefore func(time.Time) bool) {
-	if r.preemption == (Preemption{}) || !isBefore(r.preemption.At.Add(preemptionsKeptFor)) {
+	if r.preemption == (Preemption{}) || !isBefore(r.preemption.At.Add(preemptionRetention)) {
 		r.preemption = Preemption{}
 		return
 	}
-	if isBefore(r.preemption.At.Add(victimsEvictedFor)) {
+	if isBefore(r.preemption.At.Add(victimCapacityReservation)) {
 		g.VictimsEvictedAt = r.preemption.At
 	}
 	g.Preemptions = r.preemption.Attempts

@@ -35,9 +35,9 @@ var defaultPriorities = map[string]int32{
 	v1alpha1.PriorityClassInference:        v1alpha1.PriorityInference,
 }
 
-// setRights sets the queue and priority of a gang from the labels of its owners and of one of its pods. labels must be
+// setQueueAndPriority sets the queue and priority of a gang from the labels of its owners and of one of its pods. labels must be
 // sorted by precedence.
-func (c *priorityCache) setRights(g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, owners lineage) {
+func (c *priorityCache) setQueueAndPriority(g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, owners lineage) {
 	for _, l := range labels {
 		g.Queue = cmp.Or(g.Queue, ray.Queue(l))
 	}

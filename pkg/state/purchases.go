@@ -134,7 +134,7 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 			At:      c.launchedAt(now, r),
 			Nodes:   int(r.Spec.TotalNodes()),
 			Queue:   r.Spec.Queue,
-			Gang:    buyerOf(r),
+			Gang:    requestingGangName(r),
 		}
 		if launchFailed(r) || isClosed(r) && c.awaitsNodes(r) {
 			p.Nodes = 0
@@ -186,8 +186,8 @@ func gangOf(r *v1alpha1.CapacityRequest) snapshot.GangID {
 	return gangID(r.Namespace, g.Kind, g.Name, string(g.UID))
 }
 
-// buyerOf returns the name of the gang that a request is for, or "" if it keeps nodes warm.
-func buyerOf(r *v1alpha1.CapacityRequest) string {
+// requestingGangName returns the name of the gang that a request is for, or "" if it keeps nodes warm.
+func requestingGangName(r *v1alpha1.CapacityRequest) string {
 	if r.Spec.Gang.KeepsWarm() {
 		return ""
 	}

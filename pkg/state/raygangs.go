@@ -40,7 +40,7 @@ func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapsho
 	}
 	suspendable := owners[0]
 	if len(members) == 0 && !isSuspendedByCapmgr(suspendable) &&
-		!b.getsPods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
+		!b.willSchedulePods(rc, settings.Queue, rc.Spec.ManagedBy, &rc.Spec) {
 		return nil
 	}
 	g := newRayGang("RayCluster", rc)
@@ -59,9 +59,9 @@ func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapsho
 	return g
 }
 
-// getsPods reports whether capmgr will schedule the pods of a Ray object that has none yet. Such an object may already need capmgr, either
+// willSchedulePods reports whether capmgr will schedule the pods of a Ray object that has none yet. Such an object may already need capmgr, either
 // to resume it or to explain why it has no pods.
-func (b *rayGangBuilder) getsPods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
+func (b *rayGangBuilder) willSchedulePods(o metav1.Object, queue string, managedBy *string, spec *rayv1.RayClusterSpec) bool {
 	config, scheduler := b.config, ""
 	if spec != nil {
 		scheduler = spec.HeadGroupSpec.Template.Spec.SchedulerName
@@ -100,7 +100,7 @@ func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, membe
 		return nil
 	}
 	isOurs := len(members) > 0 || isSuspendedByCapmgr(j) ||
-		b.getsPods(j, settings.Queue, j.Spec.ManagedBy, j.Spec.RayClusterSpec)
+		b.willSchedulePods(j, settings.Queue, j.Spec.ManagedBy, j.Spec.RayClusterSpec)
 	if !isOurs || len(members) == 0 && finished && rc == nil || rc == nil && j.Spec.RayClusterSpec == nil {
 		return nil
 	}

@@ -196,11 +196,11 @@ func idleSince(old *rayHead, status gcs.HeadStatus) map[string]time.Time {
 func (h *rayHead) equal(o *rayHead) bool {
 	return h.status.Failed.Equal(o.status.Failed) && gcs.Explain(h.status.Err) == gcs.Explain(o.status.Err) &&
 		h.status.Known() == o.status.Known() && maps.Equal(h.idleSince, o.idleSince) && h.hasWaitedLong() == o.hasWaitedLong() &&
-		reflect.DeepEqual(h.timeless(), o.timeless())
+		reflect.DeepEqual(h.stateWithoutTimes(), o.stateWithoutTimes())
 }
 
-// timeless returns the reported state without the fields that change merely because time passes.
-func (h *rayHead) timeless() demand.State {
+// stateWithoutTimes returns the reported state without the fields that change merely because time passes.
+func (h *rayHead) stateWithoutTimes() demand.State {
 	s := h.status.State
 	s.Nodes = slices.Clone(s.Nodes)
 	for k := range s.Nodes {

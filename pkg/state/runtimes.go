@@ -18,7 +18,7 @@ import (
 // runHistory records the actual runtimes of GPU workloads that declare no runtime. A series consists of the runs of one
 // recurring workload.
 type runHistory struct {
-	series map[string]Series // See seriesOf for the key.
+	series map[string]Series // See seriesKey for the key.
 }
 
 // run holds what is remembered about a gang until it ends.
@@ -55,7 +55,7 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 		}
 	}
 	for _, g := range added {
-		r := b.runOf(g)
+		r := b.trackRun(g)
 		if r == nil {
 			continue
 		}
@@ -74,13 +74,13 @@ func (b *gangBuilder) observeRuns(removed, added []*snapshot.Gang) {
 	}
 }
 
-// runOf returns the run of a gang, and starts to track it if it is new. It returns nil if there is nothing to learn
+// trackRun returns the run of a gang, and starts to track it if it is new. It returns nil if there is nothing to learn
 // from the gang.
-func (b *gangBuilder) runOf(g *snapshot.Gang) *run {
+func (b *gangBuilder) trackRun(g *snapshot.Gang) *run {
 	if record := b.records.byID[g.ID]; record != nil && record.run != nil {
 		return record.run
 	}
-	series := b.seriesOf(g)
+	series := b.seriesKey(g)
 	if series == "" {
 		return nil
 	}
@@ -118,9 +118,9 @@ func (h *runHistory) isSaved(saved map[string]Series, now time.Time) bool {
 	return true
 }
 
-// seriesOf returns a key that is the same for all runs of one workload with the same number of GPUs. It returns "" if
+// seriesKey returns a key that is the same for all runs of one workload with the same number of GPUs. It returns "" if
 // there is nothing to learn. That includes clusters without node groups, in which knowing a runtime saves no money.
-func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
+func (b *gangBuilder) seriesKey(g *snapshot.Gang) string {
 	gpus := int64(0)
 	for _, grp := range g.Groups {
 		gpus += int64(max(1, grp.Min)) * grp.Request.MilliGPU
@@ -129,7 +129,7 @@ func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 		slices.Contains([]string{Deployment, StatefulSet, "RayService", "LeaderWorkerSet"}, g.RootOwner.Kind) {
 		return ""
 	}
-	work := b.workOf(g)
+	work := b.workloadIdentity(g)
 	if work == "" {
 		return ""
 	}
@@ -137,9 +137,9 @@ func (b *gangBuilder) seriesOf(g *snapshot.Gang) string {
 	return hex.EncodeToString(sum[:8])
 }
 
-// workOf returns a name that identifies a recurring workload across its runs. It uses the entrypoint and image of a
+// workloadIdentity returns a name that identifies a recurring workload across its runs. It uses the entrypoint and image of a
 // RayJob, or else an owner such as a CronJob, or else the gang's name without a generated or numeric suffix.
-func (b *gangBuilder) workOf(g *snapshot.Gang) string {
+func (b *gangBuilder) workloadIdentity(g *snapshot.Gang) string {
 	uid, o := types.UID(cmp.Or(g.Controller, g.UID)), &metav1.ObjectMeta{Name: g.Name}
 	switch j := b.ray.jobs[uid]; {
 	case j != nil && j.Spec.Entrypoint != "" && j.Spec.RayClusterSpec != nil:

@@ -94,7 +94,7 @@ func (all *gangRecords) savedGangs(now time.Time) map[string]SavedGang {
 func (all *gangRecords) savedPreemptions(now time.Time) map[string]Preemption {
 	saved := map[string]Preemption{}
 	for id, r := range all.toSave {
-		if r.preemption != (Preemption{}) && now.Sub(r.preemption.At) < preemptionsKeptFor {
+		if r.preemption != (Preemption{}) && now.Sub(r.preemption.At) < preemptionRetention {
 			saved[string(id)] = r.preemption
 		}
 	}

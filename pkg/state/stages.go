@@ -39,7 +39,7 @@ func (b *gangBuilder) dueParts(l *kinds.Layout, states map[string]*partState) ma
 		switch {
 		case !l.StartsLater(part) || len(s.pods) > 0 || s.min == 0:
 			due[part.Name] = true
-		case part.Stage == kinds.AfterFinished || !b.willSchedule(l, part) || b.buysOnlyForPods():
+		case part.Stage == kinds.AfterFinished || !b.willSchedule(l, part) || b.anyGroupNeedsExistingPods():
 		case len(part.DependsOn) == 0:
 			due[part.Name] = allDue
 		default:
@@ -59,9 +59,9 @@ func (b *gangBuilder) willSchedule(l *kinds.Layout, part *kinds.Part) bool {
 		first != nil && first.Spec.SchedulerName == own.Spec.SchedulerName
 }
 
-// buysOnlyForPods reports whether some node group gets nodes only for pods that exist. A gang that needs such nodes
+// anyGroupNeedsExistingPods reports whether some node group gets nodes only for pods that exist. A gang that needs such nodes
 // for its later pods would never start if it had to have them first.
-func (b *gangBuilder) buysOnlyForPods() bool {
+func (b *gangBuilder) anyGroupNeedsExistingPods() bool {
 	return slices.ContainsFunc(b.config.NodeGroups, func(g v1alpha1.NodeGroup) bool {
 		return providerTraits[g.Provider].NeedsPods
 	})
@@ -83,7 +83,7 @@ func (b *gangBuilder) expectLaterPods(g *snapshot.Gang, l *kinds.Layout, states 
 		if len(s.pods) >= grp.Min {
 			continue
 		}
-		if until := endOfWait(g); until.IsZero() || b.snapshot.Now.Before(until) {
+		if until := laterPodsDeadline(g); until.IsZero() || b.snapshot.Now.Before(until) {
 			g.ExpectedUntil = until
 			b.expectPart(g, l, part, s.pods, g.Members[first])
 		} else if part.Elastic {
@@ -92,9 +92,9 @@ func (b *gangBuilder) expectLaterPods(g *snapshot.Gang, l *kinds.Layout, states 
 	}
 }
 
-// endOfWait returns when a gang stops waiting for its later pods. It returns zero while the delay is capmgr's own, because capmgr has yet
+// laterPodsDeadline returns when a gang stops waiting for its later pods. It returns zero while the delay is capmgr's own, because capmgr has yet
 // to bind a pod of the minimum.
-func endOfWait(g *snapshot.Gang) time.Time {
+func laterPodsDeadline(g *snapshot.Gang) time.Time {
 	var lastBound, lastReady time.Time
 	bound, pending, allReady := map[string]int{}, map[string]bool{}, true
 	for _, p := range g.Members {

@@ -9,10 +9,10 @@ import (
 
 const unreadableWorkload = "an internal error occurred when capmgr read its workload; see the log of capmgr"
 
-// guardedGangsOf is like convertGangs, but recovers from a panic, so that one workload cannot prevent the whole
+// convertGangsOrMarkInvalid is like convertGangs, but recovers from a panic, so that one workload cannot prevent the whole
 // snapshot. Each pod of that workload then becomes an invalid gang. A pending pod gets a status that says why it waits,
 // and a running pod keeps its capacity.
-func (b *gangBuilder) guardedGangsOf(root types.UID) (gangs []*snapshot.Gang) {
+func (b *gangBuilder) convertGangsOrMarkInvalid(root types.UID) (gangs []*snapshot.Gang) {
 	if guard.Do("read the workload with UID "+string(root), func() { gangs = b.convertGangs(root) }) {
 		return gangs
 	}
