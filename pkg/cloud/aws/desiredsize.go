@@ -31,7 +31,7 @@ func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) er
 	defer launching.Unlock()
 	const maxWrites = 5 // More are needed only if other clients keep changing the group.
 	for writes := 0; ; writes++ {
-		size, err := p.mismatch(ctx, g)
+		size, err := p.sizeCorrection(ctx, g)
 		if err == nil && size != nil && writes == maxWrites {
 			err = fmt.Errorf("%w: other clients change the group", cloud.ErrThrottled)
 		}
@@ -49,7 +49,7 @@ func (p *Provider) MatchDesiredSize(ctx context.Context, g cloud.GroupConfig) er
 
 // mismatch reads a group, and returns the number of its instances if the desired size differs from it. It returns nil if the
 // desired size is correct or must not be changed.
-func (p *Provider) mismatch(ctx context.Context, g cloud.GroupConfig) (*int32, error) {
+func (p *Provider) sizeCorrection(ctx context.Context, g cloud.GroupConfig) (*int32, error) {
 	found, err := p.autoScalingGroups(ctx, []cloud.GroupConfig{g})
 	if err != nil {
 		return nil, err

@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
-// policies maps the error codes of EC2, Auto Scaling and EKS to the errors of package cloud.
-var policies = map[string]error{
+// cloudErrorsByCode maps the error codes of EC2, Auto Scaling and EKS to the errors of package cloud.
+var cloudErrorsByCode = map[string]error{
 	// The cloud has no capacity.
 	"InsufficientInstanceCapacity": cloud.ErrInsufficientCapacity,
 	"InsufficientHostCapacity":     cloud.ErrInsufficientCapacity,
@@ -51,15 +51,15 @@ var policies = map[string]error{
 
 // classify wraps an SDK error with one of the errors of package cloud.
 func classify(err error) error {
-	return fmt.Errorf("%w: %w", policyOf(err), err)
+	return fmt.Errorf("%w: %w", toCloudError(err), err)
 }
 
-// policyOf maps an SDK error to one of the errors of package cloud. In case of doubt, it returns ErrUnknownOutcome,
+// toCloudError maps an SDK error to one of the errors of package cloud. In case of doubt, it returns ErrUnknownOutcome,
 // because repeating a successful launch with another token would cost money.
-func policyOf(err error) error {
+func toCloudError(err error) error {
 	if api, ok := errors.AsType[smithy.APIError](err); ok {
-		if policy, known := codePolicy(api.ErrorCode(), api.ErrorMessage()); known {
-			return policy
+		if cloudErr, known := cloudErrorForCode(api.ErrorCode(), api.ErrorMessage()); known {
+			return cloudErr
 		}
 	}
 	if resp, ok := errors.AsType[*smithyhttp.ResponseError](err); ok {
@@ -77,10 +77,10 @@ func policyOf(err error) error {
 	return cloud.ErrRejected // The request was not sent, because of its credentials, endpoint or parameters.
 }
 
-// codePolicy returns the error of package cloud for an AWS error code, and whether the code is known.
-func codePolicy(code, message string) (policy error, known bool) { //nolint:revive // the error is the result
-	if policy, ok := policies[code]; ok {
-		return policy, true
+// cloudErrorForCode returns the error of package cloud for an AWS error code, and whether the code is known.
+func cloudErrorForCode(code, message string) (cloudErr error, known bool) { //nolint:revive // the error is the result
+	if cloudErr, ok := cloudErrorsByCode[code]; ok {
+		return cloudErr, true
 	}
 	if _, ok := retry.DefaultThrottleErrorCodes[code]; ok {
 		return cloud.ErrThrottled, true
@@ -92,8 +92,8 @@ func codePolicy(code, message string) (policy error, known bool) { //nolint:revi
 	return nil, false
 }
 
-// violatesMin reports whether a termination failed because of the minimum size of the group. AWS has no error code for that.
-func violatesMin(message string) bool {
+// violatesMinimumSize reports whether a termination failed because of the minimum size of the group. AWS has no error code for that.
+func violatesMinimumSize(message string) bool {
 	return mentions(message, "min size", "minsize", "minimum", "below min")
 }
 

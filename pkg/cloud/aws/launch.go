@@ -161,70 +161,70 @@ func (p *Provider) launchPart(ctx context.Context, r cloud.LaunchRequest) ([]str
 		return nil, fmt.Errorf("%w: AWS has neither launched instances nor returned an error yet",
 			cloud.ErrUnknownOutcome)
 	}
-	return ids, whyPartial(out.Errors)
+	return ids, partialLaunchReason(out.Errors)
 }
 
 // partial says why a successful call launched too few instances. AWS repeats this answer for the same token for 8 hours.
 type partial struct {
-	policy error
-	detail string
+	cloudErr error
+	detail   string
 }
 
 func (e *partial) Error() string { return e.detail }
-func (e *partial) Unwrap() error { return e.policy }
+func (e *partial) Unwrap() error { return e.cloudErr }
 
 // shortfall returns the error of Launch. If the first call has failed outright, its error is only wrapped.
 func shortfall(r cloud.LaunchRequest, got int, err error) error {
 	s := &cloud.PartialLaunchError{Group: r.Group.Name, Asked: r.Count, Got: got}
 	if why, ok := errors.AsType[*partial](err); ok {
-		s.Err, s.Detail, s.Final = why.policy, why.detail, !errors.Is(why.policy, cloud.ErrUnknownOutcome)
+		s.Err, s.Detail, s.Final = why.cloudErr, why.detail, !errors.Is(why.cloudErr, cloud.ErrUnknownOutcome)
 		return s
 	}
 	if got == 0 {
 		return fmt.Errorf("launch %d of %s: %w", r.Count, r.Group.Name, err)
 	}
-	s.Err, s.Detail = policyIn(err), err.Error()
+	s.Err, s.Detail = mostSevereCloudError(err), err.Error()
 	return s
 }
 
-// whyPartial returns the most severe reason, together with the messages of all errors.
-func whyPartial(errs []astypes.LaunchInstancesError) error {
-	why := &partial{policy: cloud.ErrInsufficientCapacity, detail: "no reason given"}
+// partialLaunchReason returns the most severe reason, together with the messages of all errors.
+func partialLaunchReason(errs []astypes.LaunchInstancesError) error {
+	why := &partial{cloudErr: cloud.ErrInsufficientCapacity, detail: "no reason given"}
 	var words []string
-	var policies []error
+	var causes []error
 	for _, e := range errs {
 		words = append(words, value(e.ErrorCode)+": "+value(e.ErrorMessage))
-		policies = append(policies, launchErrorPolicy(value(e.ErrorCode), value(e.ErrorMessage)))
+		causes = append(causes, classifyLaunchError(value(e.ErrorCode), value(e.ErrorMessage)))
 	}
 	if len(errs) > 0 {
 		slices.Sort(words)
 		why.detail = strings.Join(slices.Compact(words), "; ")
-		why.policy = policyIn(errors.Join(policies...))
+		why.cloudErr = mostSevereCloudError(errors.Join(causes...))
 	}
 	return why
 }
 
-// launchErrorPolicy classifies an error code in a successful response. An internal AWS error counts as missing capacity, because
+// classifyLaunchError classifies an error code in a successful response. An internal AWS error counts as missing capacity, because
 // the same token would fail again, while another group may succeed.
-func launchErrorPolicy(code, message string) error {
+func classifyLaunchError(code, message string) error {
 	switch code {
 	case "InternalError", "InternalFailure", "ServerInternal", "ServiceUnavailable", "Unavailable":
 		return cloud.ErrInsufficientCapacity
 	}
-	if policy, ok := codePolicy(code, message); ok {
-		return policy
+	if cloudErr, ok := cloudErrorForCode(code, message); ok {
+		return cloudErr
 	}
 	return cloud.ErrRejected
 }
 
-// policyIn returns the most severe error of package cloud that err wraps.
-func policyIn(err error) error {
-	for _, policy := range []error{
+// mostSevereCloudError returns the most severe error of package cloud that err wraps.
+func mostSevereCloudError(err error) error {
+	for _, cloudErr := range []error{
 		cloud.ErrUnknownOutcome, cloud.ErrRejected, cloud.ErrQuota,
 		cloud.ErrGroupFull, cloud.ErrInsufficientCapacity, cloud.ErrThrottled,
 	} {
-		if errors.Is(err, policy) {
-			return policy
+		if errors.Is(err, cloudErr) {
+			return cloudErr
 		}
 	}
 	return err

@@ -79,9 +79,9 @@ func TestLaunchSplits(t *testing.T) {
 
 func TestLaunchPartial(t *testing.T) {
 	for name, tc := range map[string]struct {
-		second func(*autoscaling.LaunchInstancesOutput) (*autoscaling.LaunchInstancesOutput, error)
-		got    int
-		policy error
+		second   func(*autoscaling.LaunchInstancesOutput) (*autoscaling.LaunchInstancesOutput, error)
+		got      int
+		cloudErr error
 	}{
 		"partial": {func(out *autoscaling.LaunchInstancesOutput) (*autoscaling.LaunchInstancesOutput, error) {
 			out.Instances[0].InstanceIds = out.Instances[0].InstanceIds[:30]
@@ -108,7 +108,7 @@ func TestLaunchPartial(t *testing.T) {
 			ids, err := f.provider(t, newClock()).Launch(context.Background(), request(250))
 			s, ok := errors.AsType[*cloud.PartialLaunchError](err)
 			if !ok || s.Asked != 250 || s.Got != tc.got || len(ids) != tc.got ||
-				!errors.Is(err, tc.policy) || s.Detail == "" {
+				!errors.Is(err, tc.cloudErr) || s.Detail == "" {
 				t.Errorf("%d ids, %v", len(ids), err)
 			}
 			if len(calls) != 2 {
@@ -137,7 +137,7 @@ func TestWhyPartial(t *testing.T) {
 		for _, c := range tc.codes {
 			errs = append(errs, astypes.LaunchInstancesError{ErrorCode: &c, ErrorMessage: ptr("words")})
 		}
-		if got := whyPartial(errs); !errors.Is(got, tc.want) {
+		if got := partialLaunchReason(errs); !errors.Is(got, tc.want) {
 			t.Errorf("%s: %v, want %v", name, errors.Unwrap(got), tc.want)
 		}
 	}
@@ -210,11 +210,11 @@ func TestLaunchCancelled(t *testing.T) {
 func TestLaunchOldRequest(t *testing.T) {
 	c := newClock()
 	for name, tc := range map[string]struct {
-		age    time.Duration
-		exist  int
-		want   int
-		policy error
-		calls  int
+		age      time.Duration
+		exist    int
+		want     int
+		cloudErr error
+		calls    int
 	}{
 		"new request":                        {time.Minute, 2, 2, nil, 1},
 		"old request":                        {time.Hour, 2, 2, nil, 0},
@@ -238,7 +238,7 @@ func TestLaunchOldRequest(t *testing.T) {
 			r := request(2)
 			r.Created = c.Now().Add(-tc.age)
 			ids, err := f.provider(t, c).Launch(context.Background(), r)
-			if len(ids) != tc.want || !errors.Is(err, tc.policy) || len(calls) != tc.calls {
+			if len(ids) != tc.want || !errors.Is(err, tc.cloudErr) || len(calls) != tc.calls {
 				t.Errorf("%v, %v, %d calls", ids, err, len(calls))
 			}
 		})

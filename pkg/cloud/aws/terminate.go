@@ -99,7 +99,7 @@ func (p *Provider) terminateBatch(ctx context.Context, g cloud.GroupConfig, ids 
 		})
 	}
 	out, err := terminate(true)
-	if errors.Is(err, cloud.ErrRejected) && violatesMin(err.Error()) {
+	if errors.Is(err, cloud.ErrRejected) && violatesMinimumSize(err.Error()) {
 		if half := len(ids) / 2; half > 0 {
 			if err := p.terminateBatch(ctx, g, ids[:half], terminated); err != nil {
 				return err

@@ -99,7 +99,7 @@ func (w *wire) provider(credentials awssdk.CredentialsProviderFunc) *Provider {
 	cfg.APIOptions = append(cfg.APIOptions, reportRequests(func(operation string, err error) {
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		w.reported = append(w.reported, fmt.Sprintf("%s: %v", operation, policyIn(err)))
+		w.reported = append(w.reported, fmt.Sprintf("%s: %v", operation, mostSevereCloudError(err)))
 	}))
 	if w.refuses != nil {
 		cfg.APIOptions = append(cfg.APIOptions, checkChanges(func() error {
@@ -203,8 +203,8 @@ func TestWireLaunchErrors(t *testing.T) {
 			if !errors.Is(err, tc.want) || len(ids) != 0 {
 				t.Errorf("%v, %v; want %v", ids, err, tc.want)
 			}
-			if policyIn(err) != tc.want { //nolint:errorlint // no wrapped error
-				t.Errorf("policyIn(%v) = %v, want %v", err, policyIn(err), tc.want)
+			if mostSevereCloudError(err) != tc.want { //nolint:errorlint // no wrapped error
+				t.Errorf("policyIn(%v) = %v, want %v", err, mostSevereCloudError(err), tc.want)
 			}
 			if !strings.HasPrefix(fmt.Sprint(err), "launch 4 of g5-a: ") {
 				t.Errorf("got error %v, want one that starts with the launch", err)

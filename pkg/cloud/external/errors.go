@@ -28,21 +28,21 @@ func requestError(r *unstructured.Unstructured) error {
 		if c == nil || c.Status != metav1.ConditionTrue {
 			continue
 		}
-		policy := cloud.ErrInsufficientCapacity
+		cloudErr := cloud.ErrInsufficientCapacity
 		if c.Reason == failedToCreatePods || c.Reason == failedToBookCapacity {
-			policy = cloud.ErrRejected
+			cloudErr = cloud.ErrRejected
 		}
-		return conditionError(c, policy)
+		return conditionError(c, cloudErr)
 	}
 	c := meta.FindStatusCondition(conditionsOf(r), conditionProvisioned)
 	if c != nil && c.Status == metav1.ConditionFalse && c.Reason == capacityIsNotFound {
 		return conditionError(c, cloud.ErrInsufficientCapacity)
 	}
-	return answerOf(r)
+	return pendingError(r)
 }
 
-// answerOf returns Cluster Autoscaler's latest answer in its own words. It sets Accepted before Provisioned.
-func answerOf(r *unstructured.Unstructured) cloud.PendingError {
+// pendingError returns Cluster Autoscaler's latest answer in its own words. It sets Accepted before Provisioned.
+func pendingError(r *unstructured.Unstructured) cloud.PendingError {
 	for _, kind := range []string{conditionProvisioned, conditionAccepted} {
 		if c := meta.FindStatusCondition(conditionsOf(r), kind); c != nil {
 			return cloud.PendingError{Message: c.Reason + ": " + c.Message}
@@ -57,8 +57,8 @@ func answerOf(r *unstructured.Unstructured) cloud.PendingError {
 }
 
 // conditionError wraps an error of package cloud with the text of a condition.
-func conditionError(c *metav1.Condition, policy error) error {
-	return fmt.Errorf("%w: %s is %s, %s: %s", policy, c.Type, c.Status, c.Reason, c.Message)
+func conditionError(c *metav1.Condition, cloudErr error) error {
+	return fmt.Errorf("%w: %s is %s, %s: %s", cloudErr, c.Type, c.Status, c.Reason, c.Message)
 }
 
 // apiError wraps an error from the API server with the error of package cloud that says what to do next.

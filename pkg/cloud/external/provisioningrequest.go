@@ -66,7 +66,7 @@ func (p *ProvisioningRequests) Launch(ctx context.Context, r cloud.LaunchRequest
 	case apierrors.IsNotFound(err) && r.Pending:
 		err = fmt.Errorf("ProvisioningRequest %s was deleted: %w", key, cloud.ErrRejected)
 	case apierrors.IsNotFound(err):
-		err = cmp.Or[error](p.create(ctx, r, request), answerOf(request))
+		err = cmp.Or[error](p.create(ctx, r, request), pendingError(request))
 	case err != nil:
 		err = apiError(err)
 	case !isOwnedBy(found, r.CapacityRequestUID): // It is about to be garbage-collected.

@@ -216,11 +216,11 @@ func TestLaunchErrors(t *testing.T) {
 		}
 	}
 	cases := map[string]struct {
-		funcs   interceptor.Funcs
-		objects []client.Object
-		pods    []*corev1.Pod
-		policy  error
-		says    string
+		funcs    interceptor.Funcs
+		objects  []client.Object
+		pods     []*corev1.Pod
+		cloudErr error
+		says     string
 	}{
 		"pod deleted": {interceptor.Funcs{}, nil, []*corev1.Pod{worker(0)},
 			cloud.ErrStale, "pod ml/worker-0 was deleted"},
@@ -247,9 +247,9 @@ func TestLaunchErrors(t *testing.T) {
 		t.Run(label, func(t *testing.T) {
 			_, err := external.NewProvisioningRequests(newClient(t, tc.funcs, tc.objects...)).
 				Launch(t.Context(), request(tc.pods...))
-			if !errors.Is(err, tc.policy) || !strings.Contains(err.Error(), tc.says) ||
+			if !errors.Is(err, tc.cloudErr) || !strings.Contains(err.Error(), tc.says) ||
 				!strings.HasPrefix(err.Error(), "request 2 nodes of g5: ") {
-				t.Errorf("got error %v, want %v with %q", err, tc.policy, tc.says)
+				t.Errorf("got error %v, want %v with %q", err, tc.cloudErr, tc.says)
 			}
 		})
 	}
