@@ -136,7 +136,7 @@ func (r Request) Validate(annotations map[string]string) error {
 	if text, ok := annotations[key]; ok {
 		limit, valid := parseMemory(text)
 		if !valid {
-			return notMemory(key, text)
+			return invalidMemoryError(key, text)
 		}
 		if limit < r.Memory {
 			return fmt.Errorf("annotation %s: %s is less than the request; raise the limit or lower the request",
@@ -198,7 +198,7 @@ func (r *Request) readAmount(annotations map[string]string) error {
 	default:
 		memory, ok := parseMemory(text)
 		if !ok {
-			return notMemory(key, text)
+			return invalidMemoryError(key, text)
 		}
 		r.Memory = memory
 		r.Container, _, _ = strings.Cut(strings.TrimPrefix(key, containerPrefix), ".") // A container name has no dots.
@@ -206,7 +206,7 @@ func (r *Request) readAmount(annotations map[string]string) error {
 	return nil
 }
 
-func notMemory(key, text string) error {
+func invalidMemoryError(key, text string) error {
 	return fmt.Errorf("annotation %s: %q is not an amount of memory, such as 2Gi", key, text)
 }
 

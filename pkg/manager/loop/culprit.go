@@ -78,12 +78,12 @@ func without(s *snapshot.Snapshot, isLeftOut func(suspect) bool) *snapshot.Snaps
 	out.Gangs, out.Nodes = slices.Clone(s.Gangs), slices.Clone(s.Nodes)
 	for k, g := range out.Gangs {
 		if isLeftOut(suspect(g.Ref())) {
-			out.Gangs[k] = unscheduled(g)
+			out.Gangs[k] = withoutPendingPods(g)
 		}
 	}
 	for k, n := range out.Nodes {
 		if isLeftOut(nodeSuspect(n.Name)) {
-			out.Nodes[k] = leftAlone(n)
+			out.Nodes[k] = excludedNode(n)
 		}
 	}
 	out.Buffers = slices.DeleteFunc(slices.Clone(s.Buffers), func(b snapshot.Buffer) bool {
@@ -92,8 +92,8 @@ func without(s *snapshot.Snapshot, isLeftOut func(suspect) bool) *snapshot.Snaps
 	return &out
 }
 
-// leftAlone returns a copy of a node that accepts no pods and is never terminated. Its pods keep running.
-func leftAlone(n *snapshot.Node) *snapshot.Node {
+// excludedNode returns a copy of a node that accepts no pods and is never terminated. Its pods keep running.
+func excludedNode(n *snapshot.Node) *snapshot.Node {
 	const reason = "an internal error occurred when capmgr looked at it; see the log of capmgr"
 	return &snapshot.Node{
 		Name:           n.Name,
@@ -110,8 +110,8 @@ func leftAlone(n *snapshot.Node) *snapshot.Node {
 	}
 }
 
-// unscheduled returns a copy of a gang without its pending pods. Its bound pods still count against the quota of its queue.
-func unscheduled(g *snapshot.Gang) *snapshot.Gang {
+// withoutPendingPods returns a copy of a gang without its pending pods. Its bound pods still count against the quota of its queue.
+func withoutPendingPods(g *snapshot.Gang) *snapshot.Gang {
 	return &snapshot.Gang{
 		ID:             g.ID,
 		APIVersion:     g.APIVersion,

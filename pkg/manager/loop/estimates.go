@@ -50,7 +50,7 @@ func (e *Estimator) Start(ctx context.Context) error {
 		if err != nil {
 			e.Log.V(1).Info("The simulation for start times has ended early", "err", err.Error())
 		}
-		e.Cache.SetStartEstimates(stable(e.Cache.StartEstimates(), estimates, e.Now()))
+		e.Cache.SetStartEstimates(stabilizeEstimates(e.Cache.StartEstimates(), estimates, e.Now()))
 	}
 	return nil
 }
@@ -81,9 +81,9 @@ func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID
 	return estimates, err
 }
 
-// stable rounds new estimates up to whole minutes. If an estimate differs only slightly from the previous one, the previous one
+// stabilizeEstimates rounds new estimates up to whole minutes. If an estimate differs only slightly from the previous one, the previous one
 // is kept, because every change of a status costs a write to the API server.
-func stable(
+func stabilizeEstimates(
 	last, estimates map[snapshot.GangID]snapshot.StartEstimate, now time.Time,
 ) map[snapshot.GangID]snapshot.StartEstimate {
 	out := make(map[snapshot.GangID]snapshot.StartEstimate, len(estimates))

@@ -99,11 +99,11 @@ func TestStableEstimates(t *testing.T) {
 		"much later":         {in(time.Hour, "x"), in(90*time.Minute-time.Second, "x"), 90 * time.Minute},
 		"for another reason": {in(time.Hour, "x"), in(70*time.Minute-time.Second, "y"), 70 * time.Minute},
 	} {
-		if got := stable(c.last, c.next, now)["a"].At.Sub(now); got != c.want {
+		if got := stabilizeEstimates(c.last, c.next, now)["a"].At.Sub(now); got != c.want {
 			t.Errorf("%s: got a start in %s, want %s", name, got, c.want)
 		}
 	}
-	got := stable(in(time.Hour, "x"),
+	got := stabilizeEstimates(in(time.Hour, "x"),
 		map[snapshot.GangID]snapshot.StartEstimate{"a": {UnknownEnd: "job/ml/b"}}, now)["a"]
 	if !got.At.IsZero() || got.UnknownEnd != "job/ml/b" {
 		t.Errorf("got %+v for a start that is no longer known", got)

@@ -26,12 +26,12 @@ func HostOf(rc *rayv1.RayCluster, i int) (demand.Shape, map[string]string) {
 	if params == nil {
 		params = map[string]string{}
 	}
-	custom := overridden(params, g.Resources)
+	custom := applyGroupResources(params, g.Resources)
 	if text := params["resources"]; custom == nil && text != "" {
 		custom = parseCustom(text)
 	}
 	if len(g.Template.Spec.Containers) > 0 {
-		inferred(params, g.Template.Spec.Containers[0].Resources)
+		inferStartParams(params, g.Template.Spec.Containers[0].Resources)
 	}
 	shared, err := sharing.RequestOf(&corev1.Pod{ObjectMeta: g.Template.ObjectMeta, Spec: g.Template.Spec})
 	if _, there := params["num-gpus"]; !there && err == nil && shared.GPUs > 0 { // capmgr's webhook passes this number to Ray.
@@ -86,8 +86,8 @@ func unquote(text string) string { return strings.ReplaceAll(strings.Trim(text, 
 // maxAmount is more than any node has, but small enough not to overflow when it is converted to thousandths.
 const maxAmount = 1 << 40
 
-// overridden overwrites start parameters with the values in a group's resources field, and returns the custom resources in that field.
-func overridden(params map[string]string, own map[string]string) (custom map[string]float64) {
+// applyGroupResources overwrites start parameters with the values in a group's resources field, and returns the custom resources in that field.
+func applyGroupResources(params map[string]string, own map[string]string) (custom map[string]float64) {
 	for name, text := range own {
 		q, err := resource.ParseQuantity(boundQuantity(text))
 		if err != nil {
@@ -120,8 +120,8 @@ func parseCustom(text string) map[string]float64 {
 	return custom
 }
 
-// inferred fills in the start parameters that are not set yet from the resources of the container.
-func inferred(params map[string]string, r corev1.ResourceRequirements) {
+// inferStartParams fills in the start parameters that are not set yet from the resources of the container.
+func inferStartParams(params map[string]string, r corev1.ResourceRequirements) {
 	set := func(key string, q resource.Quantity) {
 		if _, there := params[key]; !there && !q.IsZero() {
 			params[key] = strconv.FormatInt(q.Value(), 10)

@@ -66,7 +66,7 @@ func (h host) fits(s Shape) bool {
 	if !h.memory {
 		need.Memory = 0
 	}
-	if !need.FitsIn(h.free.Resources) || s.Accelerator != "" && s.Accelerator != h.free.Accelerator && !h.mayHave(AcceleratorLabel) {
+	if !need.FitsIn(h.free.Resources) || s.Accelerator != "" && s.Accelerator != h.free.Accelerator && !h.mayHaveLabel(AcceleratorLabel) {
 		return false
 	}
 	for _, c := range s.Custom {
@@ -76,13 +76,13 @@ func (h host) fits(s Shape) bool {
 	}
 	return !slices.ContainsFunc(s.Selector, func(sel Selector) bool {
 		value, has := h.labels[sel.Key]
-		return (has && slices.Contains(sel.Values, value)) == sel.Not && !h.mayHave(sel.Key)
+		return (has && slices.Contains(sel.Values, value)) == sel.Not && !h.mayHaveLabel(sel.Key)
 	})
 }
 
-// mayHave reports whether a host might have any value for a label, because Ray sets that label only when the node
+// mayHaveLabel reports whether a host might have any value for a label, because Ray sets that label only when the node
 // starts.
-func (h host) mayHave(label string) bool {
+func (h host) mayHaveLabel(label string) bool {
 	if !h.unobserved || h.labels[label] != "" || label == nodeIDLabel {
 		return false
 	}

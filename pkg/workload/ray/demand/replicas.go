@@ -62,7 +62,7 @@ func DesiredReplicas(s *State, groups []Group) (map[string]GroupSize, []Unmet) {
 		}
 	}
 	for _, l := range hardestFirst(p, s.Requests, shapeOfRequest) {
-		if left := p.placeLoose(l); left > 0 {
+		if left := p.placeRequests(l); left > 0 {
 			unmet = append(unmet, Unmet{Request: Request{Shape: l.Shape, Count: left}})
 		}
 	}
@@ -87,7 +87,7 @@ func (p *simulation) growToMinimum(s *State) map[string][]string {
 	m := newSimulation(s.emptied(), groups)
 	slices.SortStableFunc(m.hosts, func(a, b host) int { return cmp.Compare(m.rankOf(a), m.rankOf(b)) })
 	for _, r := range hardestFirst(m, s.Minimum, shapeOfRequest) {
-		m.placeLoose(r)
+		m.placeRequests(r)
 	}
 	p.replicas = m.replicas
 	requested := map[string][]string{}
@@ -214,8 +214,8 @@ func (p *simulation) placeGang(g Gang) bool {
 	return true
 }
 
-// placeLoose places as many of some equal tasks or actors as possible, and returns how many are left.
-func (p *simulation) placeLoose(l Request) (left int64) {
+// placeRequests places as many of some equal tasks or actors as possible, and returns how many are left.
+func (p *simulation) placeRequests(l Request) (left int64) {
 	left = l.Count
 	if *p.checks <= 0 {
 		return left
