@@ -11,8 +11,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// fieldsOfLast returns the JSON names of the fields that a struct in package v1alpha1 had in the last release.
-func fieldsOfLast(t *testing.T, name string) (fields []string) {
+// fieldsInLastRelease returns the JSON names of the fields that a struct in package v1alpha1 had in the last release.
+func fieldsInLastRelease(t *testing.T, name string) (fields []string) {
 	t.Helper()
 	declaration := regexp.MustCompile(`(?s)\ntype ` + name + ` struct \{.*?\n\}`).FindString(read(t, Last+"/api.txt"))
 	for _, tag := range regexp.MustCompile(`json:"(\w+)`).FindAllStringSubmatch(declaration, -1) {
@@ -27,7 +27,7 @@ func fieldsOfLast(t *testing.T, name string) (fields []string) {
 // The last release buys nothing for a queue whose annotation capmgr.io/scaling has a field that it does not know. So no
 // newer field may be accepted there.
 func TestScalingAnnotationSurvivesRollback(t *testing.T) {
-	known := fieldsOfLast(t, "Scaling")
+	known := fieldsInLastRelease(t, "Scaling")
 	for field := range reflect.TypeFor[v1alpha1.Scaling]().Fields() {
 		name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 		if slices.Contains(known, name) {

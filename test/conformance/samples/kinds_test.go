@@ -38,9 +38,9 @@ const (
 	spark    = "github.com/kubeflow/spark-operator/v2"
 )
 
-// ofDocumentation lists a manifest from the documentation of each kind. For a Markdown page, the manifest is its first
+// documentedManifests lists a manifest from the documentation of each kind. For a Markdown page, the manifest is its first
 // YAML block.
-var ofDocumentation = []struct {
+var documentedManifests = []struct {
 	module string
 	files  []string // the workload first
 	crds   []string
@@ -98,7 +98,7 @@ func TestKinds(t *testing.T) {
 	c.addRacks(t)
 	crds := []string{filepath.Join(dirs[kai], "deployments/kai-scheduler/crds/scheduling.run.ai_podgroups.yaml")}
 	samples, queues := kaiExamples(t, dirs[kai])
-	for _, d := range ofDocumentation {
+	for _, d := range documentedManifests {
 		s := &workloadSample{name: project(d.module) + ": `" + d.files[0] + "`", pods: d.pods}
 		for _, file := range d.files {
 			s.objects = append(s.objects, readObjects(t, filepath.Join(dirs[d.module], file))...)

@@ -48,7 +48,7 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	var out answer
 	if err = refused; err == nil {
 		s.awaitMessages(r.Context(), req)
-		out, err = s.carryOut(req)
+		out, err = s.executeCall(req)
 	}
 	s.calls.change(req.seq, func(c *Call) {
 		c.Done, c.InstanceIDs, c.Replayed = true, out.ids, out.replayed
@@ -68,13 +68,13 @@ func (s *Server) serveAPI(w http.ResponseWriter, r *http.Request) {
 	writeAnswer(w, req, out, err)
 }
 
-// carryOut executes a call, unless a fault refuses it.
-func (s *Server) carryOut(req request) (answer, error) {
+// executeCall executes a call, unless a fault refuses it.
+func (s *Server) executeCall(req request) (answer, error) {
 	w := s.state
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if f := w.faults.strikeCall(req.service, req.operation, w.clock.Now(), Throttle, Refuse); f != nil {
-		return answer{}, f.refusalOf(req.service)
+	if f := w.faults.triggerCallFault(req.service, req.operation, w.clock.Now(), Throttle, Refuse); f != nil {
+		return answer{}, f.errorResponse(req.service)
 	}
 	run := operations[req.service][req.operation]
 	if run == nil {
@@ -107,7 +107,7 @@ func (s *Server) loses(req request) bool { return s.strike(req, LostResponse) !=
 func (s *Server) strike(req request, kind FaultKind) *activeFault {
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
-	return s.state.faults.strikeCall(req.service, req.operation, s.state.clock.Now(), kind)
+	return s.state.faults.triggerCallFault(req.service, req.operation, s.state.clock.Now(), kind)
 }
 
 // cut closes the connection without sending any response.

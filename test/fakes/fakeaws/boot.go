@@ -10,11 +10,11 @@ import (
 func (w *state) startBoot(i *instance) {
 	now := w.clock.Now()
 	d := i.group.delays
-	if f := w.faults.strikeInstance(BootDelays, i.group, now); f != nil {
+	if f := w.faults.triggerInstanceFault(BootDelays, i.group, now); f != nil {
 		d = f.Delays.over(d)
 	}
-	i.neverJoins = w.faults.strikeInstance(NeverJoins, i.group, now) != nil
-	i.noGPUs = w.faults.strikeInstance(NoGPUs, i.group, now) != nil
+	i.neverJoins = w.faults.triggerInstanceFault(NeverJoins, i.group, now) != nil
+	i.noGPUs = w.faults.triggerInstanceFault(NoGPUs, i.group, now) != nil
 	launch := d.Launch.of() + w.jitter(d)
 	ready := launch + d.Ready.of() + w.jitter(d)
 	gpu := ready + d.GPU.of() + w.jitter(d)

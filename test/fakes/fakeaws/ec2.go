@@ -23,8 +23,8 @@ var ec2Operations = map[string]operation{
 	"GetGroupsForCapacityReservation": getGroupsForCapacityReservation,
 }
 
-// terminatedShown is how long EC2 keeps listing a terminated instance.
-const terminatedShown = time.Hour
+// terminatedRetention is how long EC2 keeps listing a terminated instance.
+const terminatedRetention = time.Hour
 
 type xmlReservation struct {
 	ReservationID string           `xml:"reservationId"`
@@ -114,7 +114,7 @@ func newXMLEC2Instance(i *instance, region string) xmlEC2Instance {
 
 // visible says whether EC2 still knows the instance.
 func (w *state) visible(i *instance) bool {
-	return i != nil && (i.TerminatedAt == nil || w.clock.Now().Before(i.TerminatedAt.Add(terminatedShown)))
+	return i != nil && (i.TerminatedAt == nil || w.clock.Now().Before(i.TerminatedAt.Add(terminatedRetention)))
 }
 
 func ec2DescribeInstances(w *state, p params) (answer, error) {

@@ -68,7 +68,7 @@ func TestDescribeInstances(t *testing.T) {
 	if got := states(); got != types.InstanceStateNameTerminated {
 		t.Errorf("state %s, want terminated", got)
 	}
-	h.clock.Advance(terminatedShown)
+	h.clock.Advance(terminatedRetention)
 	_, err := h.ec2.DescribeInstances(t.Context(), &ec2.DescribeInstancesInput{InstanceIds: []string{id}})
 	wantCode(t, err, "InvalidInstanceID.NotFound")
 }

@@ -32,8 +32,8 @@ func asAPIError(err error) *apiError {
 	return &apiError{status: http.StatusInternalServerError, code: "InternalFailure", message: err.Error()}
 }
 
-// refusalOf returns the error response for a call that this fault refuses. Each service words it differently.
-func (f *activeFault) refusalOf(service string) *apiError {
+// errorResponse returns the error response for a call that this fault refuses. Each service words it differently.
+func (f *activeFault) errorResponse(service string) *apiError {
 	e := &apiError{status: http.StatusBadRequest, code: "Throttling", message: "Rate exceeded"}
 	switch service {
 	case serviceEC2:

@@ -74,7 +74,7 @@ type Fault struct {
 	Struck int `json:"struck,omitempty"`
 }
 
-func (k FaultKind) ofCalls() bool {
+func (k FaultKind) appliesToCalls() bool {
 	return k == Throttle || k == Refuse || k == SlowResponse || k == LostResponse
 }
 
@@ -94,13 +94,13 @@ func (f Fault) validate(path *field.Path) field.ErrorList {
 	}
 	// Refuse conditions that this kind of fault ignores, because the fault would apply more widely than its author
 	// expects.
-	ofCalls := f.Kind.ofCalls()
-	refuse(ofCalls && f.Group != "", "group")
-	refuse(ofCalls && f.InstanceType != "", "instanceType")
-	refuse(ofCalls && f.Zone != "", "zone")
-	refuse(ofCalls && f.CapacityType != "", "capacityType")
-	refuse(!ofCalls && f.Service != "", "service")
-	refuse(!ofCalls && f.Operation != "", "operation")
+	appliesToCalls := f.Kind.appliesToCalls()
+	refuse(appliesToCalls && f.Group != "", "group")
+	refuse(appliesToCalls && f.InstanceType != "", "instanceType")
+	refuse(appliesToCalls && f.Zone != "", "zone")
+	refuse(appliesToCalls && f.CapacityType != "", "capacityType")
+	refuse(!appliesToCalls && f.Service != "", "service")
+	refuse(!appliesToCalls && f.Operation != "", "operation")
 	refuse(f.Allow != 0 && f.Kind != InsufficientCapacity && f.Kind != QuotaExceeded, "allow")
 	refuse(f.Delay != nil && f.Kind != SlowResponse, "delay")
 	refuse(f.Delays != nil && f.Kind != BootDelays, "delays")

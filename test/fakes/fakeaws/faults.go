@@ -70,8 +70,8 @@ func (fs *faults) refuseLaunch(g *group, now time.Time) *activeFault {
 	return nil
 }
 
-// strikeInstance checks whether a fault of this kind applies to a new instance of the group.
-func (fs *faults) strikeInstance(kind FaultKind, g *group, now time.Time) *activeFault {
+// triggerInstanceFault checks whether a fault of this kind applies to a new instance of the group.
+func (fs *faults) triggerInstanceFault(kind FaultKind, g *group, now time.Time) *activeFault {
 	for _, f := range fs.list {
 		if f.Kind == kind && f.active(now) && f.matchesGroup(g) {
 			f.Struck++
@@ -81,8 +81,8 @@ func (fs *faults) strikeInstance(kind FaultKind, g *group, now time.Time) *activ
 	return nil
 }
 
-// strikeCall returns the fault of one of these kinds that applies to the call, or nil if there is none.
-func (fs *faults) strikeCall(service, operation string, now time.Time, kinds ...FaultKind) *activeFault {
+// triggerCallFault returns the fault of one of these kinds that applies to the call, or nil if there is none.
+func (fs *faults) triggerCallFault(service, operation string, now time.Time, kinds ...FaultKind) *activeFault {
 	for _, f := range fs.list {
 		for _, kind := range kinds {
 			if f.Kind == kind && f.active(now) && f.matchesCall(service, operation) {

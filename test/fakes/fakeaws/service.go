@@ -28,7 +28,7 @@ var jsonServices = map[string]string{
 func identify(r *http.Request, p params, region string) (string, error) {
 	authorization := r.Header.Get("Authorization")
 	if authorization == "" {
-		service := guess(r, p)
+		service := guessService(r, p)
 		code := "MissingAuthenticationToken"
 		if jsonServices[service] != "" {
 			code = "MissingAuthenticationTokenException"
@@ -37,13 +37,13 @@ func identify(r *http.Request, p params, region string) (string, error) {
 	}
 	scope := strings.Split(credential(authorization), "/")
 	if len(scope) != 5 || !strings.HasPrefix(authorization, "AWS4-HMAC-SHA256 ") {
-		return guess(r, p), &apiError{
+		return guessService(r, p), &apiError{
 			http.StatusForbidden, "IncompleteSignature", "The Authorization header has no credential scope",
 		}
 	}
 	service := scope[3]
 	if operations[service] == nil {
-		return guess(r, p), &apiError{
+		return guessService(r, p), &apiError{
 			http.StatusForbidden, "SignatureDoesNotMatch",
 			"Credential should be scoped to a known service, not '" + service + "'.",
 		}
@@ -63,8 +63,8 @@ func credential(authorization string) string {
 	return strings.TrimSpace(value)
 }
 
-// guess determines the service of a request that has no usable signature.
-func guess(r *http.Request, p params) string {
+// guessService determines the service of a request that has no usable signature.
+func guessService(r *http.Request, p params) string {
 	switch {
 	case strings.HasPrefix(r.Header.Get("X-Amz-Target"), "AWSPriceListService."):
 		return servicePricing

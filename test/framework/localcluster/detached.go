@@ -14,9 +14,9 @@ import (
 	"time"
 )
 
-// left is a process that a detached cluster has left running. Process IDs are reused, so the executable and the start
+// detachedProcess is a process that a detached cluster has left running. Process IDs are reused, so the executable and the start
 // time are needed to identify it.
-type left struct {
+type detachedProcess struct {
 	Name    string `json:"name"`
 	Pid     int    `json:"pid"`
 	Exe     string `json:"exe"`
@@ -35,7 +35,7 @@ func writePids(dir string, list []*Process) error {
 	}
 	var lines bytes.Buffer
 	for _, p := range list {
-		l := left{Name: p.Name, Pid: p.Pid()}
+		l := detachedProcess{Name: p.Name, Pid: p.Pid()}
 		var err error
 		if l.Exe, l.Started, err = identity(l.Pid); err != nil {
 			continue // The process has ended in the meantime.
@@ -93,7 +93,7 @@ func StopDetached(dir string) error {
 	return writePids(dir, nil)
 }
 
-func readPids(dir string) ([]left, error) {
+func readPids(dir string) ([]detachedProcess, error) {
 	text, err := os.ReadFile(pidsFile(dir))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -101,9 +101,9 @@ func readPids(dir string) ([]left, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the list of processes: %w", err)
 	}
-	var list []left
+	var list []detachedProcess
 	for line := range strings.Lines(string(text)) {
-		var l left
+		var l detachedProcess
 		if err := json.Unmarshal([]byte(line), &l); err != nil {
 			return nil, fmt.Errorf("read the list of processes: %w", err)
 		}
@@ -113,13 +113,13 @@ func readPids(dir string) ([]left, error) {
 }
 
 // runs reports whether the process is running.
-func (l left) runs() bool {
+func (l detachedProcess) runs() bool {
 	exe, started, err := identity(l.Pid)
 	return err == nil && exe == l.Exe && started == l.Started
 }
 
 // stop stops the process with SIGTERM, then its process group with SIGKILL.
-func (l left) stop() error {
+func (l detachedProcess) stop() error {
 	for _, s := range []struct {
 		pid    int
 		signal syscall.Signal
@@ -139,7 +139,7 @@ func (l left) stop() error {
 }
 
 // wait waits a limited time for the process to exit. It has to poll, because the process is not a child of this one.
-func (l left) wait() {
+func (l detachedProcess) wait() {
 	for end := time.Now().Add(grace); l.runs() && time.Now().Before(end); {
 		time.Sleep(20 * time.Millisecond)
 	}

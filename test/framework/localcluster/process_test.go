@@ -147,9 +147,9 @@ func TestStopDetachedReusedPID(t *testing.T) {
 	if len(list) != 1 {
 		t.Fatalf("%d processes are listed, want 1", len(list))
 	}
-	cases := map[string]func(*left){
-		"another program":    func(l *left) { l.Exe = "/bin/other" },
-		"another start time": func(l *left) { l.Started = "1" },
+	cases := map[string]func(*detachedProcess){
+		"another program":    func(l *detachedProcess) { l.Exe = "/bin/other" },
+		"another start time": func(l *detachedProcess) { l.Started = "1" },
 	}
 	for name, change := range cases {
 		t.Run(name, func(t *testing.T) {
