@@ -63,8 +63,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          CapacityRequest records one scale-up: the nodes that capmgr launches for a gang. capmgr creates it before it launches
-          instances, so that a scale-up can be continued or undone after a restart.
+          CapacityRequest records one scale-up, that is, the nodes that capmgr launches for a gang. capmgr creates the request
+          before it launches any instance, so that it can finish or undo the scale-up after a restart.
         properties:
           apiVersion:
             description: |-
@@ -88,31 +88,32 @@ spec:
               each attempt.
             properties:
               attempt:
-                description: Attempt counts the CapacityRequests for this gang, from
-                  1.
+                description: Attempt numbers the CapacityRequests for this gang, starting
+                  at 1.
                 format: int32
                 minimum: 1
                 type: integer
               gang:
-                description: Gang is the owner of the pods that the nodes are for.
+                description: Gang identifies the owner of the pods that need the nodes.
                 properties:
                   apiVersion:
-                    description: APIVersion of the owner, such as ray.io/v1.
+                    description: APIVersion is the API version of the owner, such
+                      as ray.io/v1.
                     maxLength: 253
                     minLength: 1
                     type: string
                   kind:
-                    description: Kind of the owner, such as RayCluster.
+                    description: Kind is the kind of the owner, such as RayCluster.
                     maxLength: 63
                     minLength: 1
                     type: string
                   name:
-                    description: Name of the owner.
+                    description: Name is the name of the owner.
                     maxLength: 253
                     minLength: 1
                     type: string
                   uid:
-                    description: UID of the owner.
+                    description: UID is the UID of the owner.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -123,12 +124,14 @@ spec:
                 - uid
                 type: object
               hourlyCost:
-                description: HourlyCost is the price of all nodes in dollars per hour.
+                description: HourlyCost is the total price of the nodes in dollars
+                  per hour.
                 maxLength: 32
                 pattern: ^[0-9]+(\.[0-9]{1,6})?$
                 type: string
               nodes:
-                description: Nodes are launched all or none.
+                description: Nodes are the nodes to launch. capmgr keeps them only
+                  if all of them can be launched.
                 items:
                   description: NodeRequest describes the nodes to launch in one node
                     group.
@@ -152,32 +155,33 @@ spec:
                       minLength: 1
                       type: string
                     pods:
-                      description: Pods are the pods that wait for the nodes of an
-                        external autoscaler. Empty with the provider aws.
+                      description: |-
+                        Pods are the pods that are waiting for an external autoscaler to add the nodes. The list is empty with the
+                        provider aws.
                       items:
                         description: PodReference is a reference to a pod in the namespace
                           of the CapacityRequest.
                         properties:
                           existingNode:
-                            description: ExistingNode is the name of the existing
-                              node that the pod is for, while the rest of the gang
-                              waits for new ones.
+                            description: |-
+                              ExistingNode is the name of the node on which the pod will run, if that node already exists and only the rest of
+                              the gang needs new nodes.
                             maxLength: 253
                             type: string
                           name:
-                            description: Name of the pod.
+                            description: Name is the name of the pod.
                             maxLength: 253
                             minLength: 1
                             type: string
                           node:
-                            description: Node is the index, from 0, of the new node
-                              that the pod is for.
+                            description: Node is the index of the new node on which
+                              the pod will run, starting at 0.
                             format: int32
                             maximum: 999
                             minimum: 0
                             type: integer
                           uid:
-                            description: UID of the pod.
+                            description: UID is the UID of the pod.
                             maxLength: 64
                             minLength: 1
                             type: string
@@ -190,14 +194,14 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     zone:
-                      description: 'Zone is the zone of the nodes. It is empty if
-                        zones is set. Default: the node group decides.'
+                      description: 'Zone is the zone in which the nodes are launched.
+                        It is empty if zones is set. Default: chosen by the node group.'
                       maxLength: 63
                       type: string
                     zones:
                       description: |-
-                        Zones divide the nodes among several zones, with one launch for each. Count is then their sum, and clientToken is
-                        the token of the first zone. Empty if all nodes are in one zone.
+                        Zones splits the nodes across several zones, with one launch for each zone. If it is set, count is the total for
+                        all zones, and clientToken is the token of the first zone. It is empty if all nodes are in one zone.
                       items:
                         description: ZoneRequest describes the nodes to launch in
                           one of several zones of a node group.
@@ -215,7 +219,7 @@ spec:
                             minimum: 1
                             type: integer
                           zone:
-                            description: Zone such as us-east-1a.
+                            description: Zone is the name of the zone, such as us-east-1a.
                             maxLength: 63
                             minLength: 1
                             type: string
@@ -241,8 +245,9 @@ spec:
                 - nodeGroup
                 x-kubernetes-list-type: map
               queue:
-                description: Queue is the queue whose scaling limits apply. Empty
-                  for the minNodes of a node group.
+                description: |-
+                  Queue is the queue whose scaling limits apply. It is empty if the nodes are launched for the minNodes of a node
+                  group.
                 maxLength: 253
                 type: string
             required:
@@ -260,8 +265,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions are Accepted, Provisioned and Ready in this order; Failed and Released are final. The reason of Ready
-                  is the current state.
+                  Conditions describe the progress of the request. Accepted, Provisioned and Ready become True in this order, and
+                  Failed and Released are final. The reason of the Ready condition always gives the current state.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -322,15 +327,16 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               nodes:
-                description: Nodes are the launched nodes by node group.
+                description: Nodes are the launched nodes, with one entry for each
+                  node group.
                 items:
                   description: NodeStatus describes the launched nodes of one node
                     group.
                   properties:
                     bootTime:
                       description: |-
-                        BootTime is the longest time from launch until a node was ready. It is absent if capmgr did not run during the
-                        whole time.
+                        BootTime is the longest time that a node took from its launch until it was ready. It is omitted if capmgr was not
+                        running for that whole time.
                       type: string
                     instances:
                       description: |-
@@ -344,8 +350,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     launchFailure:
                       description: |-
-                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
-                        type in the same zone until a back-off ends, for any queue.
+                        LaunchFailure is set if the cloud did not launch the instances. Until a back-off period ends, capmgr does not
+                        launch the same instance type in the same zone for any queue.
                       properties:
                         at:
                           description: At is the time of the failure.
@@ -356,7 +362,8 @@ spec:
                           maxLength: 63
                           type: string
                         instanceType:
-                          description: InstanceType such as g5.xlarge.
+                          description: InstanceType is the type of the instances,
+                            such as g5.xlarge.
                           maxLength: 63
                           type: string
                         reason:
@@ -365,8 +372,8 @@ spec:
                           maxLength: 63
                           type: string
                         zone:
-                          description: Zone such as us-east-1a. Empty for a node group
-                            with several zones.
+                          description: Zone is the name of the zone, such as us-east-1a.
+                            It is empty for a node group that spans several zones.
                           maxLength: 63
                           type: string
                       required:
@@ -374,7 +381,7 @@ spec:
                       - reason
                       type: object
                     message:
-                      description: Message is the error message of the cloud.
+                      description: Message is the error message that the cloud returned.
                       maxLength: 1024
                       type: string
                     nodeGroup:
@@ -396,7 +403,8 @@ spec:
                           maxLength: 63
                           type: string
                         instanceType:
-                          description: InstanceType such as g5.xlarge.
+                          description: InstanceType is the type of the instances,
+                            such as g5.xlarge.
                           maxLength: 63
                           type: string
                         reason:
@@ -405,8 +413,8 @@ spec:
                           maxLength: 63
                           type: string
                         zone:
-                          description: Zone such as us-east-1a. Empty for a node group
-                            with several zones.
+                          description: Zone is the name of the zone, such as us-east-1a.
+                            It is empty for a node group that spans several zones.
                           maxLength: 63
                           type: string
                       required:
@@ -415,8 +423,8 @@ spec:
                       type: object
                     zones:
                       description: |-
-                        Zones are the outcomes of the launches, if the nodes were requested in several zones. The other fields then
-                        describe all zones together, and launchFailure is the first failure.
+                        Zones are the outcomes of the individual launches, if the nodes were requested in several zones. In that case,
+                        the other fields describe all zones together, and launchFailure is the first failure.
                       items:
                         description: ZoneStatus is the outcome of the launch in one
                           of several zones of a node group.
@@ -434,7 +442,8 @@ spec:
                                 maxLength: 63
                                 type: string
                               instanceType:
-                                description: InstanceType such as g5.xlarge.
+                                description: InstanceType is the type of the instances,
+                                  such as g5.xlarge.
                                 maxLength: 63
                                 type: string
                               reason:
@@ -443,8 +452,9 @@ spec:
                                 maxLength: 63
                                 type: string
                               zone:
-                                description: Zone such as us-east-1a. Empty for a
-                                  node group with several zones.
+                                description: Zone is the name of the zone, such as
+                                  us-east-1a. It is empty for a node group that spans
+                                  several zones.
                                 maxLength: 63
                                 type: string
                             required:
@@ -458,7 +468,7 @@ spec:
                             minimum: 0
                             type: integer
                           zone:
-                            description: Zone such as us-east-1a.
+                            description: Zone is the name of the zone, such as us-east-1a.
                             maxLength: 63
                             minLength: 1
                             type: string
@@ -480,7 +490,7 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: ObservedGeneration is the generation of the spec that
-                  this status is for.
+                  this status describes.
                 format: int64
                 minimum: 0
                 type: integer
@@ -491,7 +501,8 @@ spec:
                 minimum: 0
                 type: integer
               summary:
-                description: Summary is the list of node groups, for kubectl get.
+                description: Summary lists the node groups in the form that kubectl
+                  get shows.
                 maxLength: 4096
                 type: string
               totalNodes:
@@ -565,18 +576,18 @@ spec:
               More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
             type: string
           bootID:
-            description: BootID identifies the boot of the node. GPUs stay unhealthy
-              until the next one.
+            description: BootID identifies the current boot of the node. An unhealthy
+              GPU stays unhealthy until the node reboots.
             maxLength: 64
             type: string
           driverError:
-            description: DriverError says why the driver cannot be used. The GPUs
-              are then those that were read last.
+            description: DriverError explains why the driver cannot be used. While
+              it is set, gpus lists the GPUs as they were last read.
             maxLength: 1024
             type: string
           driverErrorSince:
-            description: DriverErrorSince is when the driver could not be used for
-              the first time in a row.
+            description: DriverErrorSince is the time since which the driver has been
+              continuously unusable.
             format: date-time
             type: string
           driverVersion:
@@ -585,7 +596,8 @@ spec:
             maxLength: 80
             type: string
           gpus:
-            description: GPUs of the node, also those that the driver no longer finds.
+            description: GPUs are the GPUs of the node, including any that the driver
+              no longer finds.
             items:
               description: GPU is a GPU of a node.
               properties:
@@ -593,19 +605,20 @@ spec:
                   anyOf:
                   - type: integer
                   - type: string
-                  description: Memory of the GPU.
+                  description: Memory is the total memory of the GPU.
                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
                 migEnabled:
-                  description: MIGEnabled says that the GPU is divided into instances.
+                  description: MIGEnabled is true if the GPU is divided into MIG instances.
                   type: boolean
                 model:
-                  description: Model of the GPU, such as NVIDIA A10G.
+                  description: Model is the product name of the GPU, such as NVIDIA
+                    A10G.
                   maxLength: 96
                   type: string
                 nvlinkPeers:
-                  description: NVLinkPeers are the UUIDs of the GPUs to which it is
-                    connected by NVLink.
+                  description: NVLinkPeers are the UUIDs of the GPUs that are connected
+                    to this GPU by NVLink.
                   items:
                     maxLength: 96
                     type: string
@@ -613,22 +626,23 @@ spec:
                   type: array
                   x-kubernetes-list-type: set
                 problem:
-                  description: Problem says why no pod should use the GPU. Empty if
-                    it is healthy.
+                  description: Problem explains why no pod should use the GPU. It
+                    is empty if the GPU is healthy.
                   maxLength: 1024
                   type: string
                 recovery:
-                  description: 'Recovery is what an unhealthy GPU needs: Reset, Reboot,
-                    Replace, Drain or Investigate.'
+                  description: 'Recovery is the action that an unhealthy GPU needs:
+                    Reset, Reboot, Replace, Drain or Investigate.'
                   maxLength: 32
                   type: string
                 slowdown:
-                  description: Slowdown says why a healthy GPU has been running below
-                    its normal speed for a minute, such as "too hot".
+                  description: |-
+                    Slowdown explains why a healthy GPU has been running below its normal speed for at least a minute, such as "too
+                    hot".
                   maxLength: 1024
                   type: string
                 uuid:
-                  description: UUID of the GPU, such as GPU-5d8c1e4f-….
+                  description: UUID is the unique ID of the GPU, such as GPU-5d8c1e4f-….
                   maxLength: 96
                   minLength: 1
                   type: string
@@ -651,8 +665,8 @@ spec:
           metadata:
             type: object
           problem:
-            description: Problem is the first problem of driver and GPUs, for kubectl
-              get.
+            description: Problem is the first problem that was found with the driver
+              or a GPU. kubectl get shows it.
             maxLength: 1024
             type: string
         type: object
@@ -723,8 +737,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
-          and their resources count in all ancestors.
+          Queue is a share of the cluster's resources. Queues form a tree through spec.parentQueue. Workloads run in leaf
+          queues, and the resources that they use also count toward every ancestor of their queue.
         properties:
           apiVersion:
             description: |-
@@ -747,31 +761,32 @@ spec:
             description: QueueSpec is the configuration of a queue.
             properties:
               displayName:
-                description: DisplayName is a name for user interfaces.
+                description: DisplayName is the name that user interfaces show for
+                  the queue.
                 maxLength: 253
                 type: string
               parentQueue:
-                description: ParentQueue is the name of the parent queue. Empty for
-                  a root queue.
+                description: ParentQueue is the name of the parent queue. It is empty
+                  for a root queue.
                 maxLength: 253
                 type: string
               preemptMinRuntime:
                 description: |-
-                  PreemptMinRuntime is how long a workload runs before workloads of the same queue with a higher priority may
-                  preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
+                  PreemptMinRuntime is how long a workload must have run before a workload with a higher priority in the same queue
+                  may preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
                 maxLength: 64
                 pattern: ^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$
                 type: string
               priority:
                 description: |-
-                  Priority orders sibling queues. The queue with the highest priority gets unused resources first, is scheduled
-                  first, and is reclaimed from last. Default: 100.
+                  Priority determines the order of sibling queues. The queue with the highest priority is the first to get unused
+                  resources and to be scheduled, and the last to have its resources reclaimed. Default: 100.
                 type: integer
               reclaimMinRuntime:
                 description: |-
-                  ReclaimMinRuntime is how long a workload runs before other queues may reclaim its resources, such as 10m. It does
-                  not protect elastic pods. A value on the level of the tree where two queues compete takes precedence. Default:
-                  inherited, or 0s.
+                  ReclaimMinRuntime is how long a workload must have run before another queue may reclaim its resources, such as
+                  10m. It does not protect elastic pods. If several ancestors set it, the value at the level of the tree where the
+                  two queues compete takes precedence. Default: inherited, or 0s.
                 maxLength: 64
                 pattern: ^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$
                 type: string
@@ -779,21 +794,22 @@ spec:
                 description: Resources are the quotas and limits of the queue.
                 properties:
                   cpu:
-                    description: 'CPU is in millicores: 1000 is one core.'
+                    description: CPU is measured in millicores, so 1000 is one core.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -806,21 +822,22 @@ spec:
                       rule: '!has(self.limit) || self.limit == -1.0 || self.limit
                         >= 0.0'
                   gpu:
-                    description: GPU is in devices. Fractions are allowed.
+                    description: GPU is measured in devices. Fractions are allowed.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -833,22 +850,23 @@ spec:
                       rule: '!has(self.limit) || self.limit == -1.0 || self.limit
                         >= 0.0'
                   memory:
-                    description: 'Memory is in megabytes (10^6 bytes): 1000 is one
-                      gigabyte.'
+                    description: Memory is measured in megabytes (10^6 bytes), so
+                      1000 is one gigabyte.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -866,7 +884,7 @@ spec:
             type: object
           status:
             description: |-
-              QueueStatus is the resource usage of a queue and its descendants. Unlike in the spec, resources are Kubernetes
+              QueueStatus is the resource usage of a queue and its descendants. Unlike the spec, it gives amounts as Kubernetes
               quantities.
             properties:
               allocated:
@@ -897,16 +915,17 @@ spec:
                 x-kubernetes-list-type: atomic
               conditions:
                 items:
-                  description: QueueCondition is a condition of a queue. It has the
-                    fields of KAI Scheduler, not those of metav1.Condition.
+                  description: QueueCondition is a condition of a queue. Its fields
+                    match KAI Scheduler's type, which differs from metav1.Condition.
                   properties:
                     lastProbeTime:
-                      description: LastProbeTime is not set by capmgr, because it
-                        would change the status in each cycle.
+                      description: LastProbeTime is not set by capmgr, because the
+                        status would then change in every scheduling cycle.
                       format: date-time
                       type: string
                     lastTransitionTime:
-                      description: LastTransitionTime is when Status changed.
+                      description: LastTransitionTime is the time at which Status
+                        last changed.
                       format: date-time
                       type: string
                     message:
@@ -1002,8 +1021,8 @@ value: 125
 globalDefault: false
 description: Non-preemptible serving within the quota of its queue.
 ---
-# Pods reach only the webhook, because the API server has no address that a policy could name, and Prometheus the metrics, from
-# the namespaces of networkPolicy.metricsFrom. Kubelets always reach the health checks.
+# The webhook is open to all pods, because the API server has no address that a policy could name. The metrics are open
+# only to the namespaces in networkPolicy.metricsFrom. Kubelets can always reach the health checks.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -1146,7 +1165,8 @@ rules:
   resourceNames: [default]
   verbs: [use]
 ---
-# RoleBindings tell capmgr for which namespaces to review the access of a user. The rest is what `capmgr plan -f` checks.
+# capmgr reads RoleBindings to find the namespaces in which it has to review a user's access. The other permissions are
+# for the checks that `capmgr plan -f` makes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1166,7 +1186,7 @@ rules:
   resourceNames: [capmgr-queues]
   verbs: [get]
 ---
-# For users who may see all nodes, queues and costs. It is not bound by default: see docs/tenancy.md.
+# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/tenancy.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1182,8 +1202,8 @@ rules:
   resources: [queues]
   verbs: [get, list, watch]
 ---
-# Permissions for the provider karpenter: create and delete NodeClaims, and read what they are made from.
-# The chart binds the role if a node group has this provider.
+# The provider karpenter needs to create and delete NodeClaims, and to read the objects that they are based on. The
+# chart binds this role if a node group uses that provider.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1221,7 +1241,7 @@ rules:
   resources: [subjectaccessreviews]
   verbs: [create]
 ---
-# For Prometheus. It is not bound by default: see docs/metrics.md.
+# This role is for Prometheus. It is not bound by default. See docs/metrics.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1233,8 +1253,8 @@ rules:
 - nonResourceURLs: [/metrics]
   verbs: [get]
 ---
-# Permissions for the provider provisioning-request: create ProvisioningRequests and their PodTemplates, and annotate the
-# pods that use them. The value provisioningRequests binds the role.
+# The provider provisioning-request needs to create ProvisioningRequests and their PodTemplates, and to annotate the
+# pods that use them. The chart binds this role if the value provisioningRequests is true.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1253,7 +1273,8 @@ rules:
   resources: [pods]
   verbs: [patch]
 ---
-# Resources that capmgr watches. The plugins of kube-scheduler need Services, volumes and workload controllers.
+# This role covers the resources that capmgr watches. The kube-scheduler plugins need Services, volumes and workload
+# controllers.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1306,9 +1327,9 @@ rules:
   resources: [capacitybuffers]
   verbs: [list, watch]
 - apiGroups: [""]
-  resources: [podtemplates] # of CapacityBuffers
+  resources: [podtemplates] # CapacityBuffers refer to PodTemplates.
   verbs: [list, watch]
-# Owners of pods, and PodGroups of KAI Scheduler. capmgr watches a kind when a pod refers to it.
+# These are the owners of pods, and KAI Scheduler's PodGroups. capmgr starts to watch a kind when a pod refers to it.
 - apiGroups: [kubeflow.org]
   resources: [jaxjobs, mpijobs, pytorchjobs, tfjobs, xgboostjobs]
   verbs: [list, watch]
@@ -1342,11 +1363,11 @@ rules:
 - apiGroups: [serving.knative.dev]
   resources: [configurations, revisions, services]
   verbs: [list, watch]
-# Objects that are read again before they are changed.
+# capmgr reads these objects again before it changes them.
 - apiGroups: [""]
   resources: [pods, nodes]
   verbs: [get]
-# What provisioners report about claims.
+# Provisioners report on volume claims in events.
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
@@ -1363,7 +1384,7 @@ rules:
   resources: [capacityrequests]
   verbs: [get]
 ---
-# Aggregated to the roles view, edit and admin. Queues are cluster-scoped, so that reading them requires a
+# This role is aggregated to the roles view, edit and admin. Queues are cluster-scoped, so reading them requires a
 # ClusterRoleBinding.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -1383,7 +1404,7 @@ rules:
   resources: [capacityrequests]
   verbs: [get, list, watch]
 ---
-# Aggregated to the role admin only, because queues divide the cluster among tenants.
+# This role is aggregated only to the role admin, because queues divide the cluster among tenants.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1397,7 +1418,7 @@ rules:
   resources: [queues]
   verbs: [create, update, patch, delete, use]
 ---
-# Resources that capmgr changes.
+# This role covers the resources that capmgr changes.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1410,7 +1431,7 @@ rules:
 - apiGroups: [""]
   resources: [pods/binding]
   verbs: [create]
-# Give volumes to the claims of pods that wait for their first consumer, as the ClusterRole system:volume-scheduler allows.
+# Bind volumes to claims that wait for their first consumer. The ClusterRole system:volume-scheduler allows the same.
 - apiGroups: [""]
   resources: [persistentvolumes, persistentvolumeclaims]
   verbs: [update]
@@ -1426,7 +1447,8 @@ rules:
 - apiGroups: [""]
   resources: [pods/status]
   verbs: [patch]
-# Evict pods. Delete those that PodDisruptionBudgets have protected for the disruptionBudgetTimeout of their queue.
+# Evict pods. Delete them instead if a PodDisruptionBudget has protected them for longer than their queue's
+# disruptionBudgetTimeout.
 - apiGroups: [""]
   resources: [pods/eviction]
   verbs: [create]
@@ -1630,8 +1652,8 @@ subjects:
   name: capmgr-certificate
   namespace: capmgr-system
 ---
-# capmgr creates the pods that take shared GPUs from the kubelets. Who creates pods can use all ServiceAccounts and Secrets of their
-# namespace, so that an admission policy allows only these pods.
+# capmgr creates holder pods, which obtain the shared GPUs from the kubelets. Anyone who can create pods can use every
+# ServiceAccount and Secret in their namespace, so an admission policy restricts capmgr to these pods.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1645,7 +1667,7 @@ rules:
   resources: [pods]
   verbs: [create]
 ---
-# The Lease for leader election. RBAC cannot restrict create by name.
+# This role covers the Lease for leader election. RBAC cannot restrict the verb create to a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1663,7 +1685,8 @@ rules:
   resources: [leases]
   verbs: [create]
 ---
-# The ConfigMaps of the ledger. capmgr creates them by server-side apply, for which RBAC does restrict create by name.
+# This role covers the ledger's ConfigMaps. capmgr creates them with server-side apply, because RBAC can then restrict
+# the verb create to their names.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1736,7 +1759,8 @@ rules:
   - capmgr-ledger-month-12
   - capmgr-ledger-month-13
 ---
-# The ConfigMap that preserves capmgr's state across restarts. RBAC cannot restrict create by name.
+# This role covers the ConfigMap that preserves capmgr's state across restarts. RBAC cannot restrict the verb create to
+# a name.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1750,7 +1774,7 @@ rules:
   resources: [configmaps]
   resourceNames: [capmgr-state]
   verbs: [get, update]
-# Its name in earlier versions.
+# Earlier versions used this name for the ConfigMap.
 - apiGroups: [""]
   resources: [configmaps]
   resourceNames: [capmgr-memory]
@@ -1759,7 +1783,8 @@ rules:
   resources: [configmaps]
   verbs: [create]
 ---
-# For users of `capmgr status` and `capmgr ui`, which connect to the pods of capmgr. It is not bound by default: see docs/ui.md.
+# This role is for users of `capmgr status` and `capmgr ui`, which connect to the capmgr pods. It is not bound by
+# default. See docs/ui.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -1872,7 +1897,8 @@ subjects:
   name: capmgr
   namespace: capmgr-system
 ---
-# capmgr recognizes users by their client certificates as the API server does, which publishes the CA for that.
+# capmgr authenticates users by their client certificates, as the API server does. It needs to read the CA that the API
+# server publishes for this purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -1949,8 +1975,8 @@ metadata:
     app.kubernetes.io/version: "v0.1.0"
 spec:
   replicas: 2
-  # The API server creates objects without the webhook while the Service has no pod that answers. It takes seconds until all nodes
-  # know that a pod is ready, or that it ends.
+  # While no pod behind the Service responds, the API server creates objects without calling the webhook. It takes a few
+  # seconds until all nodes know that a pod is ready or is terminating, so a rollout must not proceed immediately.
   minReadySeconds: 5
   selector:
     matchLabels:
@@ -1964,7 +1990,7 @@ spec:
       labels:
         app.kubernetes.io/name: capmgr
       annotations:
-        # A change of the configuration starts a rollout. If it is invalid, the old pods keep running.
+        # A configuration change starts a rollout. If the new configuration is invalid, the old pods keep running.
         checksum/config: 53db3f06e44d2a178871065587f36020e0e7f05b211a0b012d82d507a744fcfd
     spec:
       serviceAccountName: capmgr
@@ -2000,7 +2026,7 @@ spec:
           httpGet: {path: /readyz, port: health}
           periodSeconds: 5
         env:
-        # Near the limit, the garbage collector runs more often, instead of the container being killed.
+        # This makes the garbage collector run more often near the memory limit, so that the container is not killed.
         - name: GOMEMLIMIT
           valueFrom:
             resourceFieldRef: {resource: limits.memory}
@@ -2022,7 +2048,7 @@ spec:
         configMap:
           name: capmgr-config
       affinity:
-        # Not on GPU nodes, because capmgr would prevent their scale-down.
+        # Avoid GPU nodes, because capmgr's own pods would prevent their scale-down.
         nodeAffinity:
           requiredDuringSchedulingIgnoredDuringExecution:
             nodeSelectorTerms:
@@ -2030,7 +2056,7 @@ spec:
               - {key: nvidia.com/gpu.product, operator: DoesNotExist}
               - {key: nvidia.com/gpu.present, operator: NotIn, values: ["true"]}
               - {key: kubernetes.io/os, operator: In, values: [linux]}
-        # Preferred, because a cluster may have only one node.
+        # The anti-affinity is only preferred, because a cluster may have only one node.
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
           - weight: 100
@@ -2046,12 +2072,12 @@ spec:
                 matchLabels:
                   app.kubernetes.io/name: capmgr
 ---
-# Creates the Queue `default`, without limits, unless it exists. kubectl cannot create a custom resource in the same
-# command as its definition.
+# This Job creates the Queue `default`, without limits, unless it already exists. A Job is needed because kubectl cannot
+# create a custom resource in the same command as its definition.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # A Job cannot be changed, so each version has its own.
+  # A Job cannot be changed, so each version gets a Job with a different name.
   name: capmgr-default-queue-f7517e6c
   namespace: capmgr-system
   labels:
@@ -2088,12 +2114,12 @@ spec:
           capabilities:
             drop: [ALL]
 ---
-# The Job makes the certificate of the webhook. It has a ServiceAccount of its own, because the permission to change a webhook
-# configuration exposes every object that is created. capmgr itself may only read the certificate.
+# This Job generates the webhook's certificate. It has its own ServiceAccount, because anyone who can change a webhook
+# configuration can see every object that is created. capmgr itself may only read the certificate.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # A Job cannot be changed, so that each version and configuration has its own.
+  # A Job cannot be changed, so each version and configuration gets a Job with a different name.
   name: capmgr-certificate-c9144b44
   namespace: capmgr-system
   labels:
@@ -2161,8 +2187,8 @@ webhooks:
     matchLabels: {ray.io/is-ray-node: "yes"}
   rules:
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
-# capmgr schedules pods that use a part of a GPU only with these changes: without them, they could use all GPUs of their
-# node. Their controllers create them again when the webhook is available.
+# A pod that uses a fraction of a GPU could access all GPUs on its node unless this webhook changes it, so capmgr does
+# not schedule it without these changes. Its controller creates it again once the webhook is available.
 - name: shared-gpus.capmgr.io
   admissionReviewVersions: [v1]
   sideEffects: None
@@ -2185,7 +2211,7 @@ webhooks:
       object.spec.?schedulerName.orValue('') in ["capmgr"]
   rules: &pods
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
-# Where KAI Scheduler runs, these pods are its own.
+# If KAI Scheduler also runs in the cluster, these pods belong to it.
 - name: kai-shared-gpus.capmgr.io
   admissionReviewVersions: [v1]
   sideEffects: None
@@ -2224,8 +2250,8 @@ webhooks:
   rules:
   - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayjobs], operations: [CREATE], scope: Namespaced}
 ---
-# Leader election has its own priority level in the API server, so that its lease is renewed while capmgr's other requests are
-# queued. By default, that holds for ServiceAccounts in kube-system only.
+# Leader election gets its own priority level in the API server, so that the Lease is renewed even while capmgr's other
+# requests are queued. By default, only ServiceAccounts in kube-system get that level.
 apiVersion: flowcontrol.apiserver.k8s.io/v1
 kind: FlowSchema
 metadata:
@@ -2247,8 +2273,9 @@ spec:
       namespaces: [capmgr-system]
       verbs: [get, create, update]
 ---
-# The heads of RayClusters with token authentication answer only with the token, which is in a Secret of KubeRay. capmgr has no
-# permission for Secrets. It sends an empty patch of the RayCluster as a dry run, and the API server adds the token to the answer.
+# The head of a RayCluster with token authentication responds only to clients that have its token, which KubeRay keeps
+# in a Secret. capmgr has no permission to read Secrets. Instead, it sends an empty patch for the RayCluster as a dry
+# run, and this policy makes the API server add the token to the response.
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingAdmissionPolicy
 metadata:
@@ -2257,7 +2284,7 @@ metadata:
     app.kubernetes.io/name: capmgr
     app.kubernetes.io/version: "v0.1.0"
 spec:
-  failurePolicy: Ignore # without the token, capmgr does not query the head; nothing else is affected
+  failurePolicy: Ignore # Without the token, capmgr does not query the head. Nothing else is affected.
   reinvocationPolicy: Never
   matchConstraints:
     resourceRules:
@@ -2288,13 +2315,13 @@ metadata:
     app.kubernetes.io/version: "v0.1.0"
 spec:
   policyName: capmgr-ray-tokens
-  paramRef: # in the namespace of the RayCluster
+  paramRef: # The parameter is looked up in the namespace of the RayCluster.
     selector:
       matchExpressions:
       - {key: ray.io/cluster, operator: Exists}
     parameterNotFoundAction: Allow
 ---
-# capmgr launches and terminates the instances that CapacityRequests name.
+# CapacityRequests need protection, because capmgr launches and terminates the instances that they name.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2314,7 +2341,7 @@ spec:
     reason: Forbidden
     message: only capmgr creates and changes CapacityRequests
 ---
-# capmgr does not use GPUs that GPUNodes call unhealthy, and may replace their nodes.
+# GPUNodes need protection, because capmgr avoids the GPUs that they report as unhealthy, and may replace those nodes.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2334,10 +2361,11 @@ spec:
     reason: Forbidden
     message: only capmgr-agent writes GPUNodes, and only that of its node
 ---
-# Pods that kube-scheduler or their creator places on GPU nodes use capacity that was bought or vacated for others.
+# If kube-scheduler or a pod's creator places the pod on a GPU node, it takes capacity that was bought or freed for
+# other workloads.
 #
-# If violations are denied, Ray pods that are created while the webhook is not available are as well. KubeRay creates
-# them again when it is.
+# If the rules are enforced, this policy also denies Ray pods that are created while the webhook is unavailable. KubeRay
+# creates them again once the webhook is back.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2368,12 +2396,12 @@ spec:
           name.startsWith('deviceclass.resource.kubernetes.io/') && name.endsWith('.nvidia.com'))))
   - name: isOurs
     expression: "variables.pod.spec.?schedulerName.orValue('') in [\"capmgr\",\"kai-scheduler\"]"
-  - name: opensGPUs # of other pods
+  - name: opensGPUs # Such a pod can access the GPUs of other pods.
     expression: >-
       variables.containers.exists(c, c.?env.orValue([]).exists(e,
         e.name == 'NVIDIA_VISIBLE_DEVICES' && !(e.?value.orValue('') in ['', 'none', 'void'] && !has(e.valueFrom)) &&
         e.?valueFrom.?fieldRef.?fieldPath.orValue('') != "metadata.annotations['capmgr.io/visible-gpus']"))
-  - name: mayBind # as schedulers and the controller of DaemonSets may, and administrators
+  - name: mayBind # Schedulers, the DaemonSet controller and administrators may bind pods.
     expression: "authorizer.group('').resource('pods').subresource('binding').namespace(request.namespace).check('create').allowed()"
   validations:
   - expression: "!variables.usesGPUs || variables.isOurs"
@@ -2396,7 +2424,7 @@ spec:
     reason: Forbidden
     message: only the controller of DaemonSets creates their pods
 ---
-# Warns about changes to Queues that are valid and seldom meant. It never refuses one.
+# This policy warns about changes to Queues that are valid but probably unintended. It never refuses a change.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2422,8 +2450,8 @@ spec:
   - expression: request.operation != 'DELETE' || !dyn(oldObject).?status.?requested.hasValue()
     message: the queue has workloads; those that run go on, and the others wait until it exists again
 ---
-# Users need the verb "use" on the queue and on the priority class of a workload. Otherwise, they could use the quota of other teams
-# and preempt their work.
+# Users need the verb "use" on the queue and on the priority class of a workload. Without this check, they could use the
+# quota of other teams and preempt their workloads.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2452,9 +2480,9 @@ spec:
     - {apiGroups: [tekton.dev], apiVersions: ["*"], resources: [pipelineruns, taskruns], operations: [CREATE, UPDATE]}
     - {apiGroups: [serving.knative.dev], apiVersions: ["*"], resources: [configurations, revisions, services], operations: [CREATE, UPDATE]}
   variables:
-  - name: versions # an update is checked only if it changes what this policy is about
+  - name: versions # An update is checked only if it changes a field that this policy covers.
     expression: "[dyn(object), request.operation == 'UPDATE' ? dyn(oldObject) : dyn({})]"
-  - name: rayGroups # of each version: the head and the worker groups
+  - name: rayGroups # For each version, this lists the head and the worker groups.
     expression: >-
       variables.versions.map(o, [
         o.?spec.?headGroupSpec, o.?spec.?rayClusterSpec.?headGroupSpec, o.?spec.?rayClusterConfig.?headGroupSpec,
@@ -2466,8 +2494,8 @@ spec:
         o.?spec.?jobTemplate.?spec.?rayClusterSpec.?workerGroupSpecs.orValue([]))
   - name: sparkRoles
     expression: "variables.versions.map(o, [o.?spec.?driver, o.?spec.?executor].map(r, r.orValue(dyn({}))))"
-  # Of each version: the object itself, and the templates of the pods that controllers create for it. KubeRay also copies
-  # the field labels of a group to its pods, so the group counts as their metadata.
+  # For each version, this lists the object itself and the templates of the pods that controllers create for it. KubeRay
+  # also copies the labels field of a group to its pods, so the group is treated as pod metadata too.
   - name: templates
     expression: >-
       [0, 1].map(k, [
@@ -2481,7 +2509,8 @@ spec:
         variables.sparkRoles[k].map(r, optional.of(dyn({'metadata': r, 'spec': r}))) +
         variables.rayGroups[k].map(g, g.?template) +
         variables.rayGroups[k].filter(g, has(g.labels)).map(g, optional.of(dyn({'metadata': g}))))
-  # Of each version: the pod templates of a Kubeflow job. They have no order, because they are the values of a map.
+  # For each version, this lists the pod templates of a Kubeflow job. They have no order, because they are the values of
+  # a map.
   - name: replicaTemplates
     expression: >-
       variables.versions.map(o, o.?spec.?pytorchReplicaSpecs.or(o.?spec.?tfReplicaSpecs).or(o.?spec.?jaxReplicaSpecs)
@@ -2510,8 +2539,9 @@ spec:
         v.map(t, t.?metadata.?labels[?'priorityClassName'].orValue('')) +
         v.map(t, t.?metadata.?labels[?'ray.io/priority-class-name'].orValue('')) +
         v.map(t, t.?spec.?priorityClassName.orValue('')))
-  # Objects have the same name in many places, and an expression can check two names. So of each list, there is what
-  # differs from its first name, then from the second one, and so on.
+  # An object usually repeats the same name in many places, but one expression can check only two names. The following
+  # variables therefore remove duplicates step by step: first the entries that equal the first name, then the entries
+  # that equal the second name, and so on.
   - name: queues1
     expression: >-
       variables.queues[0].filter(name, name != '' && variables.queues[0] != variables.queues[1]) +
@@ -2558,8 +2588,8 @@ spec:
     reason: Forbidden
     message: an object may name at most four priority classes, and you need the verb "use" on all of them
 ---
-# KubeRay's operator does not survive billions of replicas, or quantities such as 1E2000000000. capmgr does not schedule such
-# RayClusters either.
+# The KubeRay operator cannot handle billions of replicas, or quantities such as 1E2000000000. capmgr does not schedule
+# such RayClusters either.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2572,7 +2602,7 @@ spec:
   matchConstraints:
     resourceRules:
     - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayclusters, rayjobs, rayservices], operations: [CREATE, UPDATE]}
-  matchConditions: # what existed before can be labelled and deleted
+  matchConditions: # Objects that already exist can still be labeled and deleted.
   - name: new-spec
     expression: "request.operation == 'CREATE' || dyn(object).spec != dyn(oldObject).spec"
   variables:
@@ -2597,8 +2627,8 @@ spec:
       list.all(name, !string(list[name]).matches('[eE][+-]?[0-9.]{3}')))))
     message: resources may not have exponents of three digits
 ---
-# Warns about labels and annotations that are misspelled, misplaced or renamed, and about invalid values. It never
-# refuses an object.
+# This policy warns about labels and annotations that are misspelled, misplaced or renamed, and about invalid values. It
+# never refuses an object.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2641,8 +2671,8 @@ spec:
   variables:
   - name: old
     expression: "oldObject == null ? dyn({}) : dyn(oldObject)"
-  # The next two are lists of [key, value] from the object and its pod template. They have only what this request
-  # changes, so that a mistake is not reported again with every update.
+  # The next two variables are lists of [key, value] pairs from the object and its pod template. They contain only what
+  # this request changes, so that a mistake is not reported again with every update.
   - name: labels
     expression: >-
       dyn(object).?metadata.?labels.orValue({})
@@ -2753,8 +2783,8 @@ spec:
   - expression: "variables.annotations.all(e, e[0] != 'capmgr.io/idle-after')"
     message: capmgr.io/idle-after was renamed to capmgr.io/idle-timeout
 ---
-# A pod gets its shared GPUs, and its queue is charged for them, by annotations. Users could otherwise open any GPU of the node, or pay for
-# less than they use.
+# Annotations determine which shared GPUs a pod gets, and how much its queue is charged for them. Without this policy,
+# users could access any GPU on the node, or pay for less than they use.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -2776,7 +2806,8 @@ spec:
     expression: >-
       ['gpu-fraction', 'gpu-memory', 'gpu-fraction-num-devices', 'gpu-fraction-container-name'] +
       (variables.before.map(key, key) + variables.after.map(key, key)).filter(key, key.startsWith('nvidia.com/container.'))
-  # The webhook lets the container take its GPUs from the annotation. KAI Scheduler changes that in its own pods.
+  # The webhook configures the container to read its GPUs from the annotation. KAI Scheduler changes that in its own
+  # pods.
   - name: isPrepared
     expression: >-
       object.spec.?schedulerName.orValue('') == 'kai-scheduler' ||

@@ -54,8 +54,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          CapacityRequest records one scale-up: the nodes that capmgr launches for a gang. capmgr creates it before it launches
-          instances, so that a scale-up can be continued or undone after a restart.
+          CapacityRequest records one scale-up, that is, the nodes that capmgr launches for a gang. capmgr creates the request
+          before it launches any instance, so that it can finish or undo the scale-up after a restart.
         properties:
           apiVersion:
             description: |-
@@ -79,31 +79,32 @@ spec:
               each attempt.
             properties:
               attempt:
-                description: Attempt counts the CapacityRequests for this gang, from
-                  1.
+                description: Attempt numbers the CapacityRequests for this gang, starting
+                  at 1.
                 format: int32
                 minimum: 1
                 type: integer
               gang:
-                description: Gang is the owner of the pods that the nodes are for.
+                description: Gang identifies the owner of the pods that need the nodes.
                 properties:
                   apiVersion:
-                    description: APIVersion of the owner, such as ray.io/v1.
+                    description: APIVersion is the API version of the owner, such
+                      as ray.io/v1.
                     maxLength: 253
                     minLength: 1
                     type: string
                   kind:
-                    description: Kind of the owner, such as RayCluster.
+                    description: Kind is the kind of the owner, such as RayCluster.
                     maxLength: 63
                     minLength: 1
                     type: string
                   name:
-                    description: Name of the owner.
+                    description: Name is the name of the owner.
                     maxLength: 253
                     minLength: 1
                     type: string
                   uid:
-                    description: UID of the owner.
+                    description: UID is the UID of the owner.
                     maxLength: 64
                     minLength: 1
                     type: string
@@ -114,12 +115,14 @@ spec:
                 - uid
                 type: object
               hourlyCost:
-                description: HourlyCost is the price of all nodes in dollars per hour.
+                description: HourlyCost is the total price of the nodes in dollars
+                  per hour.
                 maxLength: 32
                 pattern: ^[0-9]+(\.[0-9]{1,6})?$
                 type: string
               nodes:
-                description: Nodes are launched all or none.
+                description: Nodes are the nodes to launch. capmgr keeps them only
+                  if all of them can be launched.
                 items:
                   description: NodeRequest describes the nodes to launch in one node
                     group.
@@ -143,32 +146,33 @@ spec:
                       minLength: 1
                       type: string
                     pods:
-                      description: Pods are the pods that wait for the nodes of an
-                        external autoscaler. Empty with the provider aws.
+                      description: |-
+                        Pods are the pods that are waiting for an external autoscaler to add the nodes. The list is empty with the
+                        provider aws.
                       items:
                         description: PodReference is a reference to a pod in the namespace
                           of the CapacityRequest.
                         properties:
                           existingNode:
-                            description: ExistingNode is the name of the existing
-                              node that the pod is for, while the rest of the gang
-                              waits for new ones.
+                            description: |-
+                              ExistingNode is the name of the node on which the pod will run, if that node already exists and only the rest of
+                              the gang needs new nodes.
                             maxLength: 253
                             type: string
                           name:
-                            description: Name of the pod.
+                            description: Name is the name of the pod.
                             maxLength: 253
                             minLength: 1
                             type: string
                           node:
-                            description: Node is the index, from 0, of the new node
-                              that the pod is for.
+                            description: Node is the index of the new node on which
+                              the pod will run, starting at 0.
                             format: int32
                             maximum: 999
                             minimum: 0
                             type: integer
                           uid:
-                            description: UID of the pod.
+                            description: UID is the UID of the pod.
                             maxLength: 64
                             minLength: 1
                             type: string
@@ -181,14 +185,14 @@ spec:
                       type: array
                       x-kubernetes-list-type: atomic
                     zone:
-                      description: 'Zone is the zone of the nodes. It is empty if
-                        zones is set. Default: the node group decides.'
+                      description: 'Zone is the zone in which the nodes are launched.
+                        It is empty if zones is set. Default: chosen by the node group.'
                       maxLength: 63
                       type: string
                     zones:
                       description: |-
-                        Zones divide the nodes among several zones, with one launch for each. Count is then their sum, and clientToken is
-                        the token of the first zone. Empty if all nodes are in one zone.
+                        Zones splits the nodes across several zones, with one launch for each zone. If it is set, count is the total for
+                        all zones, and clientToken is the token of the first zone. It is empty if all nodes are in one zone.
                       items:
                         description: ZoneRequest describes the nodes to launch in
                           one of several zones of a node group.
@@ -206,7 +210,7 @@ spec:
                             minimum: 1
                             type: integer
                           zone:
-                            description: Zone such as us-east-1a.
+                            description: Zone is the name of the zone, such as us-east-1a.
                             maxLength: 63
                             minLength: 1
                             type: string
@@ -232,8 +236,9 @@ spec:
                 - nodeGroup
                 x-kubernetes-list-type: map
               queue:
-                description: Queue is the queue whose scaling limits apply. Empty
-                  for the minNodes of a node group.
+                description: |-
+                  Queue is the queue whose scaling limits apply. It is empty if the nodes are launched for the minNodes of a node
+                  group.
                 maxLength: 253
                 type: string
             required:
@@ -251,8 +256,8 @@ spec:
             properties:
               conditions:
                 description: |-
-                  Conditions are Accepted, Provisioned and Ready in this order; Failed and Released are final. The reason of Ready
-                  is the current state.
+                  Conditions describe the progress of the request. Accepted, Provisioned and Ready become True in this order, and
+                  Failed and Released are final. The reason of the Ready condition always gives the current state.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -313,15 +318,16 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               nodes:
-                description: Nodes are the launched nodes by node group.
+                description: Nodes are the launched nodes, with one entry for each
+                  node group.
                 items:
                   description: NodeStatus describes the launched nodes of one node
                     group.
                   properties:
                     bootTime:
                       description: |-
-                        BootTime is the longest time from launch until a node was ready. It is absent if capmgr did not run during the
-                        whole time.
+                        BootTime is the longest time that a node took from its launch until it was ready. It is omitted if capmgr was not
+                        running for that whole time.
                       type: string
                     instances:
                       description: |-
@@ -335,8 +341,8 @@ spec:
                       x-kubernetes-list-type: atomic
                     launchFailure:
                       description: |-
-                        LaunchFailure is set if the cloud did not launch the instances. capmgr then does not launch the same instance
-                        type in the same zone until a back-off ends, for any queue.
+                        LaunchFailure is set if the cloud did not launch the instances. Until a back-off period ends, capmgr does not
+                        launch the same instance type in the same zone for any queue.
                       properties:
                         at:
                           description: At is the time of the failure.
@@ -347,7 +353,8 @@ spec:
                           maxLength: 63
                           type: string
                         instanceType:
-                          description: InstanceType such as g5.xlarge.
+                          description: InstanceType is the type of the instances,
+                            such as g5.xlarge.
                           maxLength: 63
                           type: string
                         reason:
@@ -356,8 +363,8 @@ spec:
                           maxLength: 63
                           type: string
                         zone:
-                          description: Zone such as us-east-1a. Empty for a node group
-                            with several zones.
+                          description: Zone is the name of the zone, such as us-east-1a.
+                            It is empty for a node group that spans several zones.
                           maxLength: 63
                           type: string
                       required:
@@ -365,7 +372,7 @@ spec:
                       - reason
                       type: object
                     message:
-                      description: Message is the error message of the cloud.
+                      description: Message is the error message that the cloud returned.
                       maxLength: 1024
                       type: string
                     nodeGroup:
@@ -387,7 +394,8 @@ spec:
                           maxLength: 63
                           type: string
                         instanceType:
-                          description: InstanceType such as g5.xlarge.
+                          description: InstanceType is the type of the instances,
+                            such as g5.xlarge.
                           maxLength: 63
                           type: string
                         reason:
@@ -396,8 +404,8 @@ spec:
                           maxLength: 63
                           type: string
                         zone:
-                          description: Zone such as us-east-1a. Empty for a node group
-                            with several zones.
+                          description: Zone is the name of the zone, such as us-east-1a.
+                            It is empty for a node group that spans several zones.
                           maxLength: 63
                           type: string
                       required:
@@ -406,8 +414,8 @@ spec:
                       type: object
                     zones:
                       description: |-
-                        Zones are the outcomes of the launches, if the nodes were requested in several zones. The other fields then
-                        describe all zones together, and launchFailure is the first failure.
+                        Zones are the outcomes of the individual launches, if the nodes were requested in several zones. In that case,
+                        the other fields describe all zones together, and launchFailure is the first failure.
                       items:
                         description: ZoneStatus is the outcome of the launch in one
                           of several zones of a node group.
@@ -425,7 +433,8 @@ spec:
                                 maxLength: 63
                                 type: string
                               instanceType:
-                                description: InstanceType such as g5.xlarge.
+                                description: InstanceType is the type of the instances,
+                                  such as g5.xlarge.
                                 maxLength: 63
                                 type: string
                               reason:
@@ -434,8 +443,9 @@ spec:
                                 maxLength: 63
                                 type: string
                               zone:
-                                description: Zone such as us-east-1a. Empty for a
-                                  node group with several zones.
+                                description: Zone is the name of the zone, such as
+                                  us-east-1a. It is empty for a node group that spans
+                                  several zones.
                                 maxLength: 63
                                 type: string
                             required:
@@ -449,7 +459,7 @@ spec:
                             minimum: 0
                             type: integer
                           zone:
-                            description: Zone such as us-east-1a.
+                            description: Zone is the name of the zone, such as us-east-1a.
                             maxLength: 63
                             minLength: 1
                             type: string
@@ -471,7 +481,7 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: ObservedGeneration is the generation of the spec that
-                  this status is for.
+                  this status describes.
                 format: int64
                 minimum: 0
                 type: integer
@@ -482,7 +492,8 @@ spec:
                 minimum: 0
                 type: integer
               summary:
-                description: Summary is the list of node groups, for kubectl get.
+                description: Summary lists the node groups in the form that kubectl
+                  get shows.
                 maxLength: 4096
                 type: string
               totalNodes:

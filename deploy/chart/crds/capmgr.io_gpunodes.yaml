@@ -56,18 +56,18 @@ spec:
               More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
             type: string
           bootID:
-            description: BootID identifies the boot of the node. GPUs stay unhealthy
-              until the next one.
+            description: BootID identifies the current boot of the node. An unhealthy
+              GPU stays unhealthy until the node reboots.
             maxLength: 64
             type: string
           driverError:
-            description: DriverError says why the driver cannot be used. The GPUs
-              are then those that were read last.
+            description: DriverError explains why the driver cannot be used. While
+              it is set, gpus lists the GPUs as they were last read.
             maxLength: 1024
             type: string
           driverErrorSince:
-            description: DriverErrorSince is when the driver could not be used for
-              the first time in a row.
+            description: DriverErrorSince is the time since which the driver has been
+              continuously unusable.
             format: date-time
             type: string
           driverVersion:
@@ -76,7 +76,8 @@ spec:
             maxLength: 80
             type: string
           gpus:
-            description: GPUs of the node, also those that the driver no longer finds.
+            description: GPUs are the GPUs of the node, including any that the driver
+              no longer finds.
             items:
               description: GPU is a GPU of a node.
               properties:
@@ -84,19 +85,20 @@ spec:
                   anyOf:
                   - type: integer
                   - type: string
-                  description: Memory of the GPU.
+                  description: Memory is the total memory of the GPU.
                   pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
                 migEnabled:
-                  description: MIGEnabled says that the GPU is divided into instances.
+                  description: MIGEnabled is true if the GPU is divided into MIG instances.
                   type: boolean
                 model:
-                  description: Model of the GPU, such as NVIDIA A10G.
+                  description: Model is the product name of the GPU, such as NVIDIA
+                    A10G.
                   maxLength: 96
                   type: string
                 nvlinkPeers:
-                  description: NVLinkPeers are the UUIDs of the GPUs to which it is
-                    connected by NVLink.
+                  description: NVLinkPeers are the UUIDs of the GPUs that are connected
+                    to this GPU by NVLink.
                   items:
                     maxLength: 96
                     type: string
@@ -104,22 +106,23 @@ spec:
                   type: array
                   x-kubernetes-list-type: set
                 problem:
-                  description: Problem says why no pod should use the GPU. Empty if
-                    it is healthy.
+                  description: Problem explains why no pod should use the GPU. It
+                    is empty if the GPU is healthy.
                   maxLength: 1024
                   type: string
                 recovery:
-                  description: 'Recovery is what an unhealthy GPU needs: Reset, Reboot,
-                    Replace, Drain or Investigate.'
+                  description: 'Recovery is the action that an unhealthy GPU needs:
+                    Reset, Reboot, Replace, Drain or Investigate.'
                   maxLength: 32
                   type: string
                 slowdown:
-                  description: Slowdown says why a healthy GPU has been running below
-                    its normal speed for a minute, such as "too hot".
+                  description: |-
+                    Slowdown explains why a healthy GPU has been running below its normal speed for at least a minute, such as "too
+                    hot".
                   maxLength: 1024
                   type: string
                 uuid:
-                  description: UUID of the GPU, such as GPU-5d8c1e4f-….
+                  description: UUID is the unique ID of the GPU, such as GPU-5d8c1e4f-….
                   maxLength: 96
                   minLength: 1
                   type: string
@@ -142,8 +145,8 @@ spec:
           metadata:
             type: object
           problem:
-            description: Problem is the first problem of driver and GPUs, for kubectl
-              get.
+            description: Problem is the first problem that was found with the driver
+              or a GPU. kubectl get shows it.
             maxLength: 1024
             type: string
         type: object

@@ -62,8 +62,8 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          Queue is a share of the cluster's resources. Queues form a tree by spec.parentQueue. Workloads run in leaf queues,
-          and their resources count in all ancestors.
+          Queue is a share of the cluster's resources. Queues form a tree through spec.parentQueue. Workloads run in leaf
+          queues, and the resources that they use also count toward every ancestor of their queue.
         properties:
           apiVersion:
             description: |-
@@ -86,31 +86,32 @@ spec:
             description: QueueSpec is the configuration of a queue.
             properties:
               displayName:
-                description: DisplayName is a name for user interfaces.
+                description: DisplayName is the name that user interfaces show for
+                  the queue.
                 maxLength: 253
                 type: string
               parentQueue:
-                description: ParentQueue is the name of the parent queue. Empty for
-                  a root queue.
+                description: ParentQueue is the name of the parent queue. It is empty
+                  for a root queue.
                 maxLength: 253
                 type: string
               preemptMinRuntime:
                 description: |-
-                  PreemptMinRuntime is how long a workload runs before workloads of the same queue with a higher priority may
-                  preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
+                  PreemptMinRuntime is how long a workload must have run before a workload with a higher priority in the same queue
+                  may preempt it, such as 10m. It does not protect elastic pods. Default: inherited, or 0s.
                 maxLength: 64
                 pattern: ^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$
                 type: string
               priority:
                 description: |-
-                  Priority orders sibling queues. The queue with the highest priority gets unused resources first, is scheduled
-                  first, and is reclaimed from last. Default: 100.
+                  Priority determines the order of sibling queues. The queue with the highest priority is the first to get unused
+                  resources and to be scheduled, and the last to have its resources reclaimed. Default: 100.
                 type: integer
               reclaimMinRuntime:
                 description: |-
-                  ReclaimMinRuntime is how long a workload runs before other queues may reclaim its resources, such as 10m. It does
-                  not protect elastic pods. A value on the level of the tree where two queues compete takes precedence. Default:
-                  inherited, or 0s.
+                  ReclaimMinRuntime is how long a workload must have run before another queue may reclaim its resources, such as
+                  10m. It does not protect elastic pods. If several ancestors set it, the value at the level of the tree where the
+                  two queues compete takes precedence. Default: inherited, or 0s.
                 maxLength: 64
                 pattern: ^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$
                 type: string
@@ -118,21 +119,22 @@ spec:
                 description: Resources are the quotas and limits of the queue.
                 properties:
                   cpu:
-                    description: 'CPU is in millicores: 1000 is one core.'
+                    description: CPU is measured in millicores, so 1000 is one core.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -145,21 +147,22 @@ spec:
                       rule: '!has(self.limit) || self.limit == -1.0 || self.limit
                         >= 0.0'
                   gpu:
-                    description: GPU is in devices. Fractions are allowed.
+                    description: GPU is measured in devices. Fractions are allowed.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -172,22 +175,23 @@ spec:
                       rule: '!has(self.limit) || self.limit == -1.0 || self.limit
                         >= 0.0'
                   memory:
-                    description: 'Memory is in megabytes (10^6 bytes): 1000 is one
-                      gigabyte.'
+                    description: Memory is measured in megabytes (10^6 bytes), so
+                      1000 is one gigabyte.
                     properties:
                       limit:
-                        description: Limit is the maximum for the queue and its descendants.
-                          -1 is unlimited.
+                        description: Limit is the most that the queue and its descendants
+                          may use together. Use -1 for no limit.
                         type: number
                       overQuotaWeight:
-                        description: OverQuotaWeight is the weight by which unused
-                          resources are shared among sibling queues with the same
-                          priority.
+                        description: |-
+                          OverQuotaWeight determines the queue's share of unused resources. Sibling queues with the same priority divide
+                          them in proportion to their weights.
                         minimum: 0
                         type: number
                       quota:
-                        description: 'Quota is guaranteed to the queue: other queues
-                          do not reclaim it. -1 is unlimited.'
+                        description: |-
+                          Quota is the amount that is guaranteed to the queue. Other queues cannot reclaim it. Use -1 for an unlimited
+                          quota.
                         type: number
                     type: object
                     x-kubernetes-validations:
@@ -205,7 +209,7 @@ spec:
             type: object
           status:
             description: |-
-              QueueStatus is the resource usage of a queue and its descendants. Unlike in the spec, resources are Kubernetes
+              QueueStatus is the resource usage of a queue and its descendants. Unlike the spec, it gives amounts as Kubernetes
               quantities.
             properties:
               allocated:
@@ -236,16 +240,17 @@ spec:
                 x-kubernetes-list-type: atomic
               conditions:
                 items:
-                  description: QueueCondition is a condition of a queue. It has the
-                    fields of KAI Scheduler, not those of metav1.Condition.
+                  description: QueueCondition is a condition of a queue. Its fields
+                    match KAI Scheduler's type, which differs from metav1.Condition.
                   properties:
                     lastProbeTime:
-                      description: LastProbeTime is not set by capmgr, because it
-                        would change the status in each cycle.
+                      description: LastProbeTime is not set by capmgr, because the
+                        status would then change in every scheduling cycle.
                       format: date-time
                       type: string
                     lastTransitionTime:
-                      description: LastTransitionTime is when Status changed.
+                      description: LastTransitionTime is the time at which Status
+                        last changed.
                       format: date-time
                       type: string
                     message:
