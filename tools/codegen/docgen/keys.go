@@ -10,8 +10,9 @@ import (
 
 var keyName = regexp.MustCompile(`(Label|Annotation|Taint)$`)
 
-// keyComment matches comments such as "QueueLabel, on a pod or its owner, is the name of the queue."
-var keyComment = regexp.MustCompile(`^\w+, on ([^,]+(?:, [^,]+ or [^,]+)?), (.*)$`)
+// keyComment matches comments such as "QueueLabel, on a pod or its owner, is the name of the queue." The object
+// may contain a comma only in a list of kinds, such as "a RayCluster, RayJob or RayService".
+var keyComment = regexp.MustCompile(`^\w+, on ([^,]+(?:, \w+ or \w+)?), (.*)$`)
 
 // keyTables returns a table for each const block that declares labels, annotations or taints.
 func (s *source) keyTables() string {
