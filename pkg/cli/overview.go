@@ -129,10 +129,10 @@ func (s screen) printProblems() {
 		inner.wrap(sentences(p.Cause, p.Effect), indent)
 		fmt.Fprintf(s, "\n%s%s", since, strings.TrimPrefix(text.String(), strings.Repeat(" ", indent)))
 		if p.Action != nil {
-			s.wrap("Next step: "+p.Action.String(), indent)
+			s.wrap(nextHeading+": "+p.Action.String(), indent)
 		}
 		if p.Help != nil {
-			s.wrap("To fix it: "+p.Help.String(), indent)
+			s.wrap(adviceHeading+": "+p.Help.String(), indent)
 		}
 		if p.Command != nil {
 			fmt.Fprintf(s, "%*s%s\n", indent+2, "", printable(p.Command.String()))

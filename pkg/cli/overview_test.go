@@ -3,9 +3,12 @@ package cli
 import (
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -44,6 +47,20 @@ func TestQueueBarsShareOneScale(t *testing.T) {
 	for k, want := range []string{"████████████████", "████····", "████▒▒▒▒"} {
 		if got := queueBar(&queues[k], overview.ScaleOf(queues)); got != want {
 			t.Errorf("queue %d: got %q, want %q", k, got, want)
+		}
+	}
+}
+
+func TestStatusAndExplainShareHeadings(t *testing.T) {
+	var status, explained strings.Builder
+	printOverview(&status, &overview.Overview{Problems: []overview.Problem{{
+		Action: message.Spans{{Text: "It starts soon"}}, Help: message.Spans{{Text: "Request less"}},
+	}}}, false)
+	printStatus(&explained, plan.Status{NextAction: message.Plain("It starts soon"), Advice: message.Plain("Request less")}, time.Time{}, 0)
+	for _, out := range []string{status.String(), explained.String()} {
+		words := strings.Join(strings.Fields(strings.NewReplacer(":", "", ".", "").Replace(out)), " ")
+		if !strings.Contains(words, "What comes next It starts soon What you can do Request less") {
+			t.Errorf("got\n%s", out)
 		}
 	}
 }

@@ -16,6 +16,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
+// These headings introduce the second and third part of a status. `capmgr explain` and `capmgr status` share them.
+const (
+	nextHeading   = "What comes next"
+	adviceHeading = "What you can do"
+)
+
 // printStatus prints a status with one obstacle per line. Lines that exceed the width are wrapped and indented, unless the width is 0.
 func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
@@ -42,10 +48,10 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 		} else if !v.ETA.IsZero() {
 			eta = fmt.Sprintf(" (was expected %s ago)", (-wait).Round(time.Second))
 		}
-		row("Action", message.Format("%s%s", v.NextAction, eta))
+		row(nextHeading, message.Format("%s%s", v.NextAction, eta))
 	}
 	if !v.Advice.IsZero() {
-		row("Next step", v.Advice)
+		row(adviceHeading, v.Advice)
 	}
 }
 
