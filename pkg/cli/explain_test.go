@@ -75,6 +75,27 @@ func TestPodStatusHasOneSentencePerLine(t *testing.T) {
 	}
 }
 
+func TestEveryPartHasOneSentencePerLine(t *testing.T) {
+	var out strings.Builder
+	printStatus(&out, plan.Status{
+		Reason:     plan.NoNodeFits,
+		Message:    message.Plain("it needs 2 GPUs. 1 is free"),
+		NextAction: message.Plain("It waits. capmgr buys no nodes for it"),
+		Advice:     message.Plain("Request less. An administrator can raise limits.maxNodes"),
+	}, time.Time{}, 0)
+	const want = `
+  NoNodeFits       it needs 2 GPUs.
+                   1 is free.
+  What comes next  It waits.
+                   capmgr buys no nodes for it.
+  What you can do  Request less.
+                   An administrator can raise limits.maxNodes.
+`
+	if !strings.HasSuffix(out.String(), want) {
+		t.Errorf("got\n%s\nwant%s", &out, want)
+	}
+}
+
 func TestExplainAdoptsTheAdviceOfStatus(t *testing.T) {
 	tooBig := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "too-big"}
 	other := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "other"}

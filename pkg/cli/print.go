@@ -3,7 +3,6 @@ package cli
 import (
 	"fmt"
 	"io"
-	"regexp"
 	"strings"
 	"time"
 
@@ -22,7 +21,7 @@ const (
 	adviceHeading = "What you can do"
 )
 
-// printStatus prints a status with one obstacle per line. Lines that exceed the width are wrapped and indented, unless the width is 0.
+// printStatus prints a status with one statement per line. Lines that exceed the width are wrapped and indented, unless the width is 0.
 func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
 	if v.Queue != "" {
@@ -32,7 +31,7 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	column := max(16, len(v.Reason)+1)
 	indent := column + 5
 	row := func(heading string, text message.Text) {
-		for _, line := range linesOf(text, v.NextAction.IsZero() && v.Advice.IsZero()) {
+		for _, line := range linesOf(text) {
 			if width > indent {
 				line = strings.Join(wrapWords(line, width-indent), "\n"+strings.Repeat(" ", indent))
 			}
@@ -55,17 +54,11 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	}
 }
 
-// sentenceEnd matches the boundary between two sentences.
-var sentenceEnd = regexp.MustCompile(`\. ([A-Z])`)
-
-// linesOf splits a text into one line per clause. If isParagraph is true, it also starts a new line after each sentence. This
-// is needed for the condition of a single pod, which has the message, the next action and the advice in one paragraph.
-func linesOf(text message.Text, isParagraph bool) []string {
+// linesOf splits a text into one line for each sentence or clause. It does not look for capital letters, because a sentence
+// may begin with a name or a number.
+func linesOf(text message.Text) []string {
 	lines := strings.Join(text.Clauses(), ";\n") + "."
-	if isParagraph {
-		lines = sentenceEnd.ReplaceAllString(lines, ".\n$1")
-	}
-	return strings.Split(lines, "\n")
+	return strings.Split(strings.ReplaceAll(lines, ". ", ".\n"), "\n")
 }
 
 // printDetails prints the nodes and node groups that were considered for a status.
