@@ -31,7 +31,7 @@ func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *c
 	var target Target
 	var output string
 	cmd := &cobra.Command{
-		Use:   "explain (TYPE/NAME | TYPE NAME)",
+		Use:   "explain (TYPE/NAME | TYPE NAME | TYPE/NAMESPACE/NAME)",
 		Short: "Show why a workload waits, and what happens next",
 		Long: `For a workload, explain prints why it waits, what happens next, what you can do, and which nodes were requested for it.
 It also warns about labels and annotations that capmgr ignores. With --verbose, it lists the nodes and node groups that
@@ -47,15 +47,18 @@ For a node group, it prints the nodes, limits, price, boot time and launch failu
 Types: ` + strings.Join(kindNames(), ", "),
 		Example: `  capmgr explain raycluster/train
   capmgr explain rayjob nightly -v
+  capmgr explain job/team-a/finetune
   capmgr explain -n team-a pod/train-gpu-worker-x7k2p -o json
   capmgr explain queue/team-a`,
 		ValidArgsFunction: completeTarget(flags),
-		Args: func(_ *cobra.Command, args []string) (err error) {
-			target, err = ParseTarget(args...)
+		Args: func(cmd *cobra.Command, args []string) (err error) {
+			if target, err = ParseTarget(args...); err != nil {
+				return err
+			}
 			if target.Kind == "nodegroup" && output == "json" {
 				return errors.New("a node group is explained as text only; capmgr status -o json has all node groups")
 			}
-			return err
+			return target.selectNamespace(cmd)
 		},
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			SilenceLibraries()

@@ -21,6 +21,8 @@ type Target struct {
 	// Kind is singular and lowercase. It includes the API group if the kind is not one of targetKinds.
 	Kind string
 	Name string
+	// Namespace is empty unless the argument had the form TYPE/NAMESPACE/NAME.
+	Namespace string
 }
 
 // targetKind is a kind that can be explained.
@@ -65,20 +67,42 @@ func findKind(text string) (targetKind, error) {
 		"API group, such as cronjob.batch", text, strings.Join(kindNames(), ", "))
 }
 
-// ParseTarget reads the arguments TYPE/NAME or TYPE NAME.
+// ParseTarget reads the arguments TYPE/NAME or TYPE NAME. It also accepts TYPE/NAMESPACE/NAME, which is how capmgr prints workloads.
 func ParseTarget(args ...string) (Target, error) {
-	kind, name, _ := strings.Cut(strings.Join(args, "/"), "/")
-	if name == "" || strings.Contains(name, "/") {
-		return Target{}, fmt.Errorf("explain takes TYPE/NAME or TYPE NAME, such as raycluster/train; got %q",
+	var t Target
+	parts := strings.Split(strings.Join(args, "/"), "/")
+	switch {
+	case slices.Contains(parts, ""):
+	case len(parts) == 2:
+		t.Name = parts[1]
+	case len(parts) == 3 && len(args) == 1:
+		t.Namespace, t.Name = parts[1], parts[2]
+	}
+	if t.Name == "" {
+		return Target{}, fmt.Errorf("explain takes TYPE/NAME, TYPE NAME or TYPE/NAMESPACE/NAME, such as raycluster/train; got %q",
 			strings.Join(args, " "))
 	}
-	k, err := findKind(kind)
-	kind = strings.ToLower(kind)
-	builtIn := err == nil && strings.HasSuffix(kind, k.group)
-	if strings.Contains(kind, ".") && !builtIn {
-		return Target{kind, name}, nil //nolint:nilerr // any other kind is named with its API group
+	t.Kind = strings.ToLower(parts[0])
+	k, err := findKind(parts[0])
+	builtIn := err == nil && strings.HasSuffix(t.Kind, k.group)
+	if strings.Contains(t.Kind, ".") && !builtIn {
+		return t, nil //nolint:nilerr // any other kind is named with its API group
 	}
-	return Target{k.name(), name}, err
+	if t.Kind = k.name(); t.Namespace != "" && (t.Kind == "queue" || t.Kind == "nodegroup") {
+		return Target{}, fmt.Errorf("a %s has no namespace: write %s/%s", t.Kind, t.Kind, t.Name)
+	}
+	return t, err
+}
+
+// selectNamespace sets the flag --namespace to the namespace of the target, if the target has one.
+func (t Target) selectNamespace(cmd *cobra.Command) error {
+	if t.Namespace == "" {
+		return nil
+	}
+	if f := cmd.Flag("namespace"); f.Changed && f.Value.String() != t.Namespace {
+		return fmt.Errorf("the argument is in namespace %s, but --namespace is %s: remove the flag", t.Namespace, f.Value)
+	}
+	return cmd.Flags().Set("namespace", t.Namespace)
 }
 
 // These constants limit shell completion, because a person is waiting for it.

@@ -9,7 +9,7 @@ import (
 
 func TestParseTarget(t *testing.T) {
 	for _, args := range []string{"raycluster/a.b", "RayClusters a.b", "rc/a.b", "raycluster.ray.io/a.b"} {
-		if got, err := ParseTarget(strings.Fields(args)...); err != nil || got != (Target{"raycluster", "a.b"}) {
+		if got, err := ParseTarget(strings.Fields(args)...); err != nil || got != (Target{Kind: "raycluster", Name: "a.b"}) {
 			t.Errorf("%s: got %v, %v", args, got, err)
 		}
 	}
@@ -19,7 +19,7 @@ func TestParseTarget(t *testing.T) {
 			t.Errorf("%s: got %v, %v, want the kind %s", args, got, err, want)
 		}
 	}
-	for _, args := range []string{"", "train", "/train", "pod/", "pod/a pod/b", "pod a b", "daemonset/a"} {
+	for _, args := range []string{"", "train", "/train", "pod/", "pod/a pod/b", "pod a b", "daemonset/a", "pod//a", "queue/a/b"} {
 		if got, err := ParseTarget(strings.Fields(args)...); err == nil {
 			t.Errorf("%q: got %v", args, got)
 		}
@@ -33,6 +33,7 @@ func TestPlugin(t *testing.T) {
 		"doctor --config x":       "in the program capmgr",
 		"explain nodegroup/g5":    "in the program capmgr",
 		"explain daemonset/x":     "cannot be explained",
+		"explain pod/a/x -n b":    "remove the flag",
 		"explain pod/x -o xml":    "text or json",
 		"explain --help":          "considered\n\nFlags of kubectl:\n      --as ",
 		"__complete explain rayc": "raycluster\n:4",
