@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"text/tabwriter"
 	"unicode/utf8"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
@@ -14,7 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// screenWidth is the number of columns in the output. Only commands may be longer, because they must be copied in one piece.
+// screenWidth is the number of columns in the output. Only commands and the rows of waiting workloads may be longer, because
+// commands and names must be copied in one piece.
 const screenWidth = 100
 
 // These constants limit the number of lines in each section. `capmgr ui` shows everything.
@@ -153,24 +155,35 @@ func sentences(texts ...message.Spans) string {
 	return strings.Join(out, ". ")
 }
 
-// printWaiting prints one line for each workload that waits. `capmgr explain` has the details.
+// printWaiting prints one line for each workload that waits. `capmgr explain` has the details, so names are never shortened.
 func (s screen) printWaiting() {
 	if len(s.Waiting) == 0 {
 		return
 	}
-	const format = "%-26s %-18s %4s  %-11s %-10s %s"
-	fmt.Fprintf(s, "\n"+format+"\n", "WAITING", "QUEUE", "GPUS", "FOR", "STARTS", "REASON")
+	fmt.Fprintln(s)
+	columns := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(columns, "WAITING\tQUEUE\tGPUS\tFOR\tSTARTS\tREASON")
 	for _, w := range s.Waiting {
 		starts := "-"
 		if !w.Expected.IsZero() {
 			starts = overview.Clock(w.Expected, s.Time)
 		}
-		fmt.Fprintln(s, cut(fmt.Sprintf(format, cut(w.Name.String(), 26), cut(w.Queue, 18), snapshot.FormatMilli(w.GPUs),
-			overview.Duration(max(0, s.Time.Sub(w.Since))), starts, w.Reason), screenWidth))
+		fmt.Fprintf(columns, "%s\t%s\t%4s\t%s\t%s\t%s\n", printableName(fullName(w.Name)), cut(printableName(w.Queue), 18),
+			snapshot.FormatMilli(w.GPUs), overview.Duration(max(0, s.Time.Sub(w.Since))), starts, printableName(string(w.Reason)))
 	}
+	_ = columns.Flush() // As in the other sections, there is nowhere to report that the output is closed.
 	if s.MoreWaiting > 0 {
 		fmt.Fprintln(s, plan.Count(s.MoreWaiting, "more workload"))
 	}
+}
+
+// fullName returns the name of a workload in the form that `capmgr explain` takes. The overview has only the short name as
+// text, because pages link to the workload.
+func fullName(name message.Spans) string {
+	if len(name) != 1 || name[0].Kind == "" {
+		return name.String()
+	}
+	return snapshot.ObjectRef{Kind: name[0].Kind, Namespace: name[0].Namespace, Name: name[0].Name}.String()
 }
 
 // printQueues prints one bar for each queue, all on the same scale.

@@ -1,0 +1,20 @@
+package admin
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestExplainTakesTheNamesInStatus(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.write("far.yaml", strings.Replace(job("a-name-that-is-longer-than-any-column", "research", "64", "1h"),
+		"metadata:\n", "metadata:\n  namespace: far\n", 1))
+	p.pass(10 * time.Minute)
+	_, waiting, _ := strings.Cut(prints(t, "status --playground", "job/far/a-name-that-is-longer-than-any-column "), "\nWAITING")
+	waiting, _, _ = strings.Cut(waiting, "\n\n")
+	for _, row := range strings.Split(waiting, "\n")[1:] {
+		cells := strings.Fields(row)
+		prints(t, "explain --playground "+cells[0], cells[0]+" in queue "+cells[1], cells[len(cells)-1])
+	}
+}
