@@ -22,7 +22,7 @@ import (
 )
 
 // ofDeployment returns the status of the pods of a Deployment, including the pods of earlier revisions.
-func ofDeployment(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofDeployment(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	d, err := get(ctx, c, namespace, name, &appsv1.Deployment{})
 	if err != nil {
 		return plan.Status{}, err
@@ -40,7 +40,7 @@ func ofDeployment(ctx context.Context, c client.Client, namespace, name string) 
 	return ofController(ctx, c, appsv1.SchemeGroupVersion.WithKind("Deployment"), d, d.Spec.Selector, owners)
 }
 
-func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofStatefulSet(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	s, err := get(ctx, c, namespace, name, &appsv1.StatefulSet{})
 	if err != nil {
 		return plan.Status{}, err
@@ -52,7 +52,7 @@ func ofStatefulSet(ctx context.Context, c client.Client, namespace, name string)
 // ofController combines the statuses of all pods that one of the owners controls, in the same way as the event that the manager
 // records on the controller.
 func ofController(
-	ctx context.Context, c client.Client, kind schema.GroupVersionKind,
+	ctx context.Context, c cluster, kind schema.GroupVersionKind,
 	o client.Object, selector *metav1.LabelSelector, owners map[types.UID]bool,
 ) (plan.Status, error) {
 	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -75,6 +76,13 @@ Types: ` + strings.Join(kindNames(), ", "),
 	return cmd
 }
 
+// cluster is what explain reads the statuses from.
+type cluster struct {
+	client.Client
+	// config returns the configuration of the manager. It is a function, because most workloads can be explained without it.
+	config func() (*v1alpha1.Config, error)
+}
+
 func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error {
 	c, rc, err := flags.connect()
 	if err != nil {
@@ -86,7 +94,13 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if target.Kind == "queue" {
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
 	}
-	statuses, err := statusesOf(cmd.Context(), c, flags.userNamespace(), target)
+	config := sync.OnceValues(func() (*v1alpha1.Config, error) { return ConfigOf(cmd) })
+	if cmd.Flags().Changed("config") { // Unlike a ConfigMap that the user may not read, a wrong file must not be ignored.
+		if _, err := config(); err != nil {
+			return err
+		}
+	}
+	statuses, err := statusesOf(cmd.Context(), cluster{c, config}, flags.userNamespace(), target)
 	defer Warn(cmd, mistakesIn(cmd.Context(), c, flags.userNamespace(), target, statuses)...)
 	if err != nil {
 		return err
@@ -108,11 +122,11 @@ func printWithRequests(ctx context.Context, p Printer, c client.Client, namespac
 	return errors.Join(p.Statuses(statuses, list.Items), err)
 }
 
-func statusesOf(ctx context.Context, c client.Client, namespace string, target Target) ([]plan.Status, error) {
+func statusesOf(ctx context.Context, c cluster, namespace string, target Target) ([]plan.Status, error) {
 	if target.Kind == "rayservice" {
 		return ofRayService(ctx, c, namespace, target.Name)
 	}
-	of := map[string]func(context.Context, client.Client, string, string) (plan.Status, error){
+	of := map[string]func(context.Context, cluster, string, string) (plan.Status, error){
 		"raycluster":  ofRayCluster,
 		"rayjob":      ofRayJob,
 		"job":         ofJob,
@@ -138,7 +152,7 @@ func get[T client.Object](ctx context.Context, c client.Client, namespace, name 
 }
 
 // ofRayCluster returns the status of a RayCluster, or of the RayJob that created it.
-func ofRayCluster(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofRayCluster(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	rc, err := get(ctx, c, namespace, name, &rayv1.RayCluster{})
 	if err != nil {
 		return plan.Status{}, err
@@ -149,7 +163,7 @@ func ofRayCluster(ctx context.Context, c client.Client, namespace, name string) 
 	return withWarning(ctx, c, "RayCluster", rc, nil)
 }
 
-func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofRayJob(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	j, err := get(ctx, c, namespace, name, &rayv1.RayJob{})
 	if err != nil {
 		return plan.Status{}, err
@@ -184,7 +198,7 @@ func ofRayJob(ctx context.Context, c client.Client, namespace, name string) (pla
 }
 
 // ofRayService returns the statuses of the RayClusters of a RayService, the pending one first.
-func ofRayService(ctx context.Context, c client.Client, namespace, name string) (all []plan.Status, _ error) {
+func ofRayService(ctx context.Context, c cluster, namespace, name string) (all []plan.Status, _ error) {
 	s, err := get(ctx, c, namespace, name, &rayv1.RayService{})
 	if err != nil {
 		return nil, err
@@ -253,7 +267,7 @@ func refOf(kind schema.GroupVersionKind, o client.Object) snapshot.ObjectRef {
 }
 
 // ofPod returns the status of the gang of a pod, or of the pod itself.
-func ofPod(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofPod(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	pod, err := get(ctx, c, namespace, name, &corev1.Pod{})
 	if err != nil {
 		return plan.Status{}, err

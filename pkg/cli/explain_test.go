@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -111,9 +112,14 @@ func TestExplainAdoptsTheAdviceOfStatus(t *testing.T) {
 
 // explain does what the command does if no manager answers.
 func explain(ctx context.Context, p Printer, c client.Client, namespace string, target Target) error {
-	statuses, err := statusesOf(ctx, c, namespace, target)
+	statuses, err := statusesOf(ctx, withoutConfig(c), namespace, target)
 	if err != nil {
 		return err
 	}
 	return printWithRequests(ctx, p, c, namespace, statuses)
+}
+
+// withoutConfig returns a cluster whose user may not read the configuration.
+func withoutConfig(c client.Client) cluster {
+	return cluster{c, func() (*v1alpha1.Config, error) { return nil, errors.New("forbidden") }}
 }

@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -24,7 +23,7 @@ func isGang(j *batchv1.Job) bool {
 }
 
 // ofJob returns the status of a Job, of the RayJob that created it, or of the pods of a Job that is not a gang.
-func ofJob(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofJob(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	j, err := get(ctx, c, namespace, name, &batchv1.Job{})
 	if err != nil {
 		return plan.Status{}, err

@@ -123,7 +123,7 @@ func TestExplainNamesTheScheduler(t *testing.T) {
 		*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job")))
 	c := newFakeClient(t, []client.Object{job, gang, pod})
 	for _, what := range []string{"job/sweep", "job/gang", "pod/sweep-1"} {
-		_, err := statusesOf(t.Context(), c, "ml", targetOf(t, what))
+		_, err := statusesOf(t.Context(), withoutConfig(c), "ml", targetOf(t, what))
 		if err == nil || !strings.Contains(err.Error(), "spec.schedulerName to capmgr") {
 			t.Errorf("%s: got %v", what, err)
 		}

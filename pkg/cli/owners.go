@@ -25,21 +25,21 @@ import (
 
 // ownerReader reads the metadata of the owners of pods. It reads each owner only once.
 type ownerReader struct {
-	client client.Client
+	client cluster
 	read   map[types.UID]*metav1.PartialObjectMetadata // An entry is nil if the owner is gone or hidden from the user.
 	table  kinds.Table                                 // This is nil until workloadKinds is called.
 }
 
-func newOwnerReader(c client.Client) *ownerReader {
+func newOwnerReader(c cluster) *ownerReader {
 	return &ownerReader{client: c, read: map[types.UID]*metav1.PartialObjectMetadata{}}
 }
 
 // workloadKinds returns the workload kinds that the manager knows. Many users may not read the manager's configuration, so it
 // falls back to the built-in kinds after any error.
-func (r *ownerReader) workloadKinds(ctx context.Context) kinds.Table {
+func (r *ownerReader) workloadKinds() kinds.Table {
 	if r.table == nil {
 		r.table = kinds.BuiltIn()
-		if config, err := InstalledConfig(ctx, r.client, "capmgr-system"); err == nil {
+		if config, err := r.client.config(); err == nil {
 			r.table = r.table.With(config.WorkloadKinds)
 		}
 	}
@@ -68,9 +68,9 @@ func (r *ownerReader) ownersOf(ctx context.Context, pod *corev1.Pod) ([]*metav1.
 }
 
 // queueOf returns the queue of a pod that is scheduled alone. It reads the labels of the pod and its owners.
-func (r *ownerReader) queueOf(ctx context.Context, pod *corev1.Pod, chain []*metav1.PartialObjectMetadata) string {
+func (r *ownerReader) queueOf(pod *corev1.Pod, chain []*metav1.PartialObjectMetadata) string {
 	isWrapper := func(o *metav1.PartialObjectMetadata) bool {
-		row := r.workloadKinds(ctx)[o.GroupVersionKind().GroupKind()]
+		row := r.workloadKinds()[o.GroupVersionKind().GroupKind()]
 		return row != nil && row.Wrapper
 	}
 	queue := func(o *metav1.PartialObjectMetadata) string { return ray.Queue(o.Labels) }
@@ -116,7 +116,7 @@ func getMetadata(
 
 // ofOwner returns the status of an object of any kind. If the object has no status itself, it returns the statuses of the gangs
 // and pods that it owns.
-func ofOwner(ctx context.Context, c client.Client, namespace string, target Target) ([]plan.Status, error) {
+func ofOwner(ctx context.Context, c cluster, namespace string, target Target) ([]plan.Status, error) {
 	kind, err := groupKindOfTarget(c, target.Kind)
 	if err != nil {
 		return nil, err
@@ -190,7 +190,7 @@ func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObje
 	if err := r.client.Get(ctx, client.ObjectKeyFromObject(o), u); err != nil {
 		return fmt.Errorf("get %s: %w", what, err)
 	}
-	if end := r.workloadKinds(ctx).End(u); end != nil {
+	if end := r.workloadKinds().End(u); end != nil {
 		return fmt.Errorf("%s has finished: %s", what, end.State)
 	}
 	return nil
@@ -261,7 +261,7 @@ func (r *ownerReader) statusOf(
 	case pod.Spec.SchedulerName == corev1.DefaultSchedulerName && pod.Spec.NodeName == "":
 		return v, false, errForKubeScheduler(what, field)
 	}
-	v = onPod(pod, r.queueOf(ctx, pod, chain))
+	v = onPod(pod, r.queueOf(pod, chain))
 	err = addDetails(&v, pod)
 	return v, false, err
 }

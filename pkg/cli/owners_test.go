@@ -13,7 +13,7 @@ import (
 // The label of a wrapper is only a default for its pods, and only the configuration says that this kind is a wrapper.
 func TestQueueBelowConfiguredWrapper(t *testing.T) {
 	config := &corev1.ConfigMap{
-		ObjectMeta: metav1.ObjectMeta{Namespace: "capmgr-system", Name: "capmgr-config"},
+		ObjectMeta: metav1.ObjectMeta{Namespace: "ray", Name: "capmgr-config"},
 		Data: map[string]string{"config.yaml": `apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 workloadKinds:
@@ -33,8 +33,9 @@ workloadKinds:
 		"without the configuration": {nil, "pipelines"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			reader := newOwnerReader(newFakeClient(t, test.objects))
-			if got := reader.queueOf(t.Context(), pod, []*metav1.PartialObjectMetadata{pipeline}); got != test.want {
+			c := newFakeClient(t, test.objects)
+			reader := newOwnerReader(cluster{c, func() (*v1alpha1.Config, error) { return InstalledConfig(t.Context(), c, "ray") }})
+			if got := reader.queueOf(pod, []*metav1.PartialObjectMetadata{pipeline}); got != test.want {
 				t.Errorf("got queue %q, want %q", got, test.want)
 			}
 		})

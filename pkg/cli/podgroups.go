@@ -19,7 +19,7 @@ import (
 
 // ofPodGroup returns the status of a Kubernetes or KAI Scheduler PodGroup. If the Job controller created the PodGroup, it
 // returns the status of that Job.
-func ofPodGroup(ctx context.Context, c client.Client, namespace, name string) (plan.Status, error) {
+func ofPodGroup(ctx context.Context, c cluster, namespace, name string) (plan.Status, error) {
 	g, err := get(ctx, c, namespace, name, &schedulingv1beta1.PodGroup{})
 	if isHidden(err) || meta.IsNoMatchError(err) {
 		ofKAI, kaiErr := getMetadata(ctx, c, kinds.PodGroup, namespace, name)
