@@ -26,7 +26,7 @@ func NewUsageCommand() *cobra.Command {
 		Long: `Reports GPU-hours and dollars from capmgr's ledger, for whole days in UTC. It shows only what you may see. With
 -o trace, it exports the workloads as a trace for capmgr simulate. See docs/usage.md.`,
 		Example: `  capmgr usage
-  capmgr usage --since 7d --by workload
+  capmgr usage --since 7d --by workload --sort-by wasted
   capmgr usage --since 2026-11-01 --until 2026-12-01 --by namespace -o csv
   capmgr usage -o trace >month.csv`,
 		Args: cobra.NoArgs,
@@ -53,6 +53,7 @@ func NewUsageCommand() *cobra.Command {
 	cmd.Flags().StringVar(&request.Since, "since", "30d", "first day: a duration before now such as 7d, or a date such as 2026-11-01")
 	cmd.Flags().StringVar(&request.Until, "until", "", "end of the period, written like --since; a date is not included (default: now)")
 	cmd.Flags().Var(NewChoice(&by, string(ledger.ByQueue), string(ledger.ByNamespace), string(ledger.ByWorkload)), "by", "what the rows are")
+	cmd.Flags().Var(NewChoice(&request.SortBy, usage.SortByCost, usage.SortByWasted), "sort-by", "the amount that orders the rows, highest first")
 	AddOutputFlag(cmd, &output, "", "csv", "json", "trace")
 	return cmd
 }

@@ -28,6 +28,7 @@ func TestNamesStayTextInSpreadsheets(t *testing.T) {
 func TestUsageOutput(t *testing.T) {
 	amounts := usage.Amounts{Amount: usage.Amount{GPUHours: 2, Cost: 3_000_000}, Estimated: usage.Amount{Cost: 1_000_000}}
 	amounts.Reclaimable = usage.Amount{GPUHours: 0.5, Cost: 750_000}
+	amounts.Wasted = usage.Amount{GPUHours: 1, Cost: 1_250_000}
 	answer, err := json.Marshal(usage.Report{
 		By: ledger.ByWorkload, Total: amounts, Caveats: usage.Caveats{Damaged: []string{"ledger-day-3"}},
 		Rows: []usage.Row{{
@@ -55,7 +56,7 @@ func TestUsageOutput(t *testing.T) {
 	out, _ := printAs("")
 	for _, want := range []string{
 		`job/=a\x1b[2J\nTOTAL\u202e`, "~$3.00", "3 min", "not yet", "$1.00 of the total", "ledger-day-3",
-		"RECLAIMABLE", "0.5 GPU-hours, worth $0.75",
+		"$1.25", "RECLAIMABLE", "0.5 GPU-hours, worth $0.75",
 	} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("the table lacks %q:\n%s", want, out)
@@ -74,6 +75,7 @@ func TestUsageOutput(t *testing.T) {
 	for column, want := range map[string]string{
 		"name": `'=a\x1b[2J\nTOTAL\u202e`, "dollars": "3.000000", "estimated_dollars": "1.000000",
 		"wait_s": "180", "restarts": "3", "ledger_damaged": "true", "reclaimable_dollars": "0.750000",
+		"wasted_dollars": "1.250000", "wasted_gpu_hours": "1.0000",
 	} {
 		if cells[column] != want {
 			t.Errorf("%s is %q, want %q", column, cells[column], want)

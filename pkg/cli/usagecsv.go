@@ -36,6 +36,7 @@ func writeUsageCSV(out io.Writer, r *usage.Report) error {
 	for c := range ledger.NumCategories {
 		columns = append(columns, amountColumns(c.String()+"_", func(row *usage.Row) usage.Amount { return row.Categories[c.String()] })...)
 	}
+	columns = append(columns, amountColumns("wasted_", func(row *usage.Row) usage.Amount { return row.Wasted })...)
 	columns = append(columns, amountColumns("estimated_", func(row *usage.Row) usage.Amount { return row.Estimated })...)
 	columns = append(columns, amountColumns("reclaimable_", func(row *usage.Row) usage.Amount { return row.Reclaimable })...)
 	columns = append(columns, csvColumn{"ledger_damaged", func(*usage.Row) string { return fmt.Sprint(len(r.Damaged) > 0) }})

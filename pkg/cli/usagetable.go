@@ -23,7 +23,7 @@ func printUsageTable(out io.Writer, r *usage.Report) {
 		fmt.Fprintf(out, "Nothing was charged during this period. The ledger began at %s UTC.\n", r.LedgerBegan.UTC().Format(minutes))
 		return
 	}
-	names, details := table.Row{r.By}, table.Row{}
+	names, details := table.Row{r.By}, table.Row{"Wasted"}
 	for c := range ledger.NumCategories {
 		details = append(details, strings.ReplaceAll(c.String(), "_", "-"))
 	}
@@ -79,13 +79,13 @@ func amountCells(r *usage.Report, row *usage.Row) table.Row {
 	if hasReclaimable(r) {
 		cells = append(cells, overview.Hourly(row.Reclaimable.Cost))
 	}
+	cells = append(cells, overview.Hourly(row.Wasted.Cost))
 	if r.By != ledger.ByWorkload {
 		for c := range ledger.NumCategories {
 			cells = append(cells, overview.Hourly(row.Categories[c.String()].Cost))
 		}
 		return cells
 	}
-	cells = append(cells, overview.Hourly(row.Cost-row.Categories[ledger.Used.String()].Cost))
 	if len(row.Runs) == 0 {
 		return cells
 	}

@@ -96,7 +96,7 @@ func (d *decoded) monthFor(s scope) *Month {
 	wasters := slices.DeleteFunc(s.group(d.monthRows, ledger.ByWorkload), func(r ledger.Row) bool {
 		return r.Workload.Name == "" || r.Usage.Wasted() == ledger.Amount{}
 	})
-	slices.SortStableFunc(wasters, func(a, b ledger.Row) int { return b.Usage.Wasted().Compare(a.Usage.Wasted()) })
+	slices.SortStableFunc(wasters, mostWastedFirst)
 	m.Wasters = slices.Clone(wasters[:min(len(wasters), maxWasters)])
 	return m
 }

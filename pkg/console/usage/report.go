@@ -18,7 +18,7 @@ type Report struct {
 	From time.Time       `json:"from"`
 	To   time.Time       `json:"to"`
 	By   ledger.Grouping `json:"by"`
-	// Rows are sorted by cost, the highest first.
+	// Rows are sorted by the amount that the request asks for, the highest first.
 	Rows  []Row   `json:"rows"`
 	Total Amounts `json:"total"`
 	Caveats
@@ -50,6 +50,8 @@ type Amounts struct {
 	Amount
 	// Categories add up to the total. The keys are the names of ledger.Category.
 	Categories map[string]Amount `json:"categories"`
+	// Wasted is the sum of all categories except used.
+	Wasted Amount `json:"wasted"`
 	// Estimated is how much of the total was filled in for times in which no manager ran.
 	Estimated Amount `json:"estimated,omitzero"`
 	// Reclaimable is how much of the category idle would have been saved by the idle policy Reclaim.
@@ -99,8 +101,12 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 			runs[key] = append(runs[key], runOf(w))
 		}
 	}
+	rows := s.group(l.Rows(q, ledger.ByWorkload), request.By)
+	if request.SortBy == SortByWasted {
+		slices.SortStableFunc(rows, mostWastedFirst)
+	}
 	var total ledger.Usage
-	for _, row := range s.group(l.Rows(q, ledger.ByWorkload), request.By) {
+	for _, row := range rows {
 		total = total.Add(row.Usage)
 		out.Rows = append(out.Rows, Row{
 			Queue: row.Queue, Namespace: row.Namespace, Kind: row.Workload.Kind, Name: row.Workload.Name,
@@ -110,6 +116,8 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 	out.Total = amountsOf(total)
 	return out, nil
 }
+
+func mostWastedFirst(a, b ledger.Row) int { return b.Usage.Wasted().Compare(a.Usage.Wasted()) }
 
 func caveatsOf(l *ledger.Ledger, v overview.Viewer) Caveats {
 	c := Caveats{LedgerBegan: l.Since, Partial: !v.Nodes}
@@ -146,7 +154,7 @@ func amountOf(a ledger.Amount) Amount { return Amount{a.GPUHours(), a.Cost} }
 
 func amountsOf(u ledger.Usage) Amounts {
 	a := Amounts{
-		Amount: amountOf(u.Total()), Categories: map[string]Amount{},
+		Amount: amountOf(u.Total()), Wasted: amountOf(u.Wasted()), Categories: map[string]Amount{},
 		Estimated: amountOf(u.Estimated), Reclaimable: amountOf(u.Reclaimable),
 	}
 	for c := range ledger.NumCategories {

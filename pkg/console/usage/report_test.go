@@ -3,6 +3,7 @@ package usage
 import (
 	"encoding/json"
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -203,10 +204,29 @@ func TestPeriods(t *testing.T) {
 		{"2027-01-01", "", "in the future"},
 		{"1d", "2d", "must be later"},
 	} {
-		q, err := Request{c.since, c.until, ledger.ByQueue}.query(now.Add(6 * time.Hour))
+		q, err := Request{Since: c.since, Until: c.until, By: ledger.ByQueue}.query(now.Add(6 * time.Hour))
 		got := fmt.Sprint(q.From.Format("Jan 2 15:04"), " to ", q.To.Format("Jan 2"), " ", err)
 		if !strings.Contains(got, c.want) {
 			t.Errorf("--since %s --until %s: got %q, want %q", c.since, c.until, got, c.want)
 		}
+	}
+}
+
+func TestSortByWasted(t *testing.T) {
+	l, in := sharedCluster(false)
+	address, err := url.Parse(Request{Since: "30d", By: ledger.ByWorkload, SortBy: SortByWasted}.URL())
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := new(Reporter).Report(l, in, overview.Administrator(), RequestOf(address))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, row := range report.Rows {
+		got = append(got, fmt.Sprint(row.Name, " ", int(row.Wasted.Cost/dollar)))
+	}
+	if diff := cmp.Diff([]string{"merger 960", " 240", "layoffs 0", "sweep 0"}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

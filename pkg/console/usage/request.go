@@ -18,23 +18,34 @@ type Request struct {
 	// Since and Until are dates, or durations before now. An empty one leaves that end of the period open.
 	Since, Until string
 	By           ledger.Grouping
+	// SortBy is SortByCost or SortByWasted. An empty one means SortByCost.
+	SortBy string
 }
+
+// These are the amounts by which the rows of a report can be sorted.
+const (
+	SortByCost   = "cost"
+	SortByWasted = "wasted"
+)
 
 // URL returns the path and the query by which the manager is asked.
 func (r Request) URL() string {
-	return Path + "?" + url.Values{"since": {r.Since}, "until": {r.Until}, "by": {string(r.By)}}.Encode()
+	return Path + "?" + url.Values{"since": {r.Since}, "until": {r.Until}, "by": {string(r.By)}, "sortBy": {r.SortBy}}.Encode()
 }
 
 // RequestOf is the inverse of Request.URL.
 func RequestOf(u *url.URL) Request {
 	values := u.Query()
-	return Request{Since: values.Get("since"), Until: values.Get("until"), By: ledger.Grouping(values.Get("by"))}
+	return Request{Since: values.Get("since"), Until: values.Get("until"), By: ledger.Grouping(values.Get("by")), SortBy: values.Get("sortBy")}
 }
 
 // query returns the whole days that the request touches.
 func (r Request) query(now time.Time) (q ledger.Query, err error) {
 	if r.By != ledger.ByQueue && r.By != ledger.ByNamespace && r.By != ledger.ByWorkload {
 		return q, errors.New("--by must be queue, namespace or workload")
+	}
+	if r.SortBy != "" && r.SortBy != SortByCost && r.SortBy != SortByWasted {
+		return q, errors.New("--sort-by must be cost or wasted")
 	}
 	if q.From, err = parseTime(r.Since, now); err != nil {
 		return q, fmt.Errorf("--since %w", err)
