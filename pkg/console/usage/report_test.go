@@ -230,3 +230,29 @@ func TestSortByWasted(t *testing.T) {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
 }
+
+func TestWorkloadEndsBeforeItsPods(t *testing.T) {
+	cluster := func(at time.Time, end *snapshot.End) *snapshot.Snapshot {
+		_, in := sharedCluster(false)
+		in.Snapshot.Now, in.Snapshot.Gangs[0].End = at, end
+		return in.Snapshot
+	}
+	end := &snapshot.End{At: now.Add(-time.Hour)}
+	a := ledger.NewAccountant(&ledger.Ledger{}, nil)
+	a.Observe(cluster(now.Add(-3*time.Hour), nil), nil)
+	a.Observe(cluster(end.At, end), nil)
+	_, in := sharedCluster(false)
+	in.Snapshot = cluster(now, end)
+	a.Observe(in.Snapshot, nil)
+	report, err := new(Reporter).Report(a.Ledger(), in, overview.Administrator(), Request{By: ledger.ByWorkload})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]time.Time{}
+	for _, row := range report.Rows {
+		got[row.Name] = row.History().Ended
+	}
+	if diff := cmp.Diff(map[string]time.Time{"sweep": end.At, "layoffs": {}, "merger": {}, "": {}}, got); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
