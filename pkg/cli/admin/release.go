@@ -35,8 +35,9 @@ func newReleaseCommand() *cobra.Command {
 		Use:   "release",
 		Short: "Undo changes to workloads and nodes before capmgr is uninstalled",
 		Long: `Undoes what capmgr has changed, so that it can be uninstalled. It restores replicas and maxReplicas of RayClusters,
-resumes the workloads that capmgr has suspended, and removes capmgr's taints, annotations and conditions. Then it lists
-what is left, with the command to remove it. It is safe to run more than once.
+resumes the workloads that capmgr has suspended, and removes capmgr's taints, annotations and conditions. Pods that
+share a GPU keep the annotations that name it, because their containers need them to restart. Then the command lists what
+is left, and how to remove it. It is safe to run more than once.
 
 Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --replicas=0`,
 		Args: cobra.NoArgs,

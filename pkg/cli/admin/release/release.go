@@ -165,9 +165,10 @@ func nameOf(u *unstructured.Unstructured) string {
 	return snapshot.ObjectRef{APIVersion: u.GetAPIVersion(), Kind: u.GetKind(), Namespace: u.GetNamespace(), Name: u.GetName()}.String()
 }
 
+// removeAnnotations keeps the annotations about shared GPUs, because a container that restarts reads its GPUs from them.
 func removeAnnotations(u *unstructured.Unstructured) (undone []string, err error) {
 	keys := slices.Concat(marks.WorkloadAnnotations(), marks.AddedAnnotations(u.GetAnnotations()))
-	return removeKeys(u, append(keys, v1alpha1.AddedAnnotationsAnnotation)), nil
+	return removeKeys(u, append(keys, v1alpha1.AddedAnnotationsAnnotation, v1alpha1.RightsWhenBoundAnnotation)), nil
 }
 
 func removeKeys(u *unstructured.Unstructured, keys []string) (undone []string) {
@@ -311,8 +312,8 @@ func removeFieldOwnership(u *unstructured.Unstructured) (undone []string, err er
 	return []string{"ownership of fields"}, nil
 }
 
-// undoNode removes capmgr's taints for pending terminations and interruptions, and the annotations that protect the node from
-// external autoscalers.
+// undoNode removes capmgr's taints for pending terminations and interruptions, its note about maintenance, and the annotations that
+// protect the node from external autoscalers.
 func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 	taints, _, err := unstructured.NestedSlice(u.Object, "spec", "taints")
 	if err != nil {
@@ -333,6 +334,7 @@ func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 		}
 	}
 	keys := append(marks.AddedAnnotations(u.GetAnnotations()), marks.ProtectionRecords()...)
+	keys = append(keys, v1alpha1.MaintenanceAnnotation)
 	if u.GetLabels()[v1alpha1.LaunchedLabel] == "true" { // From now on, Karpenter removes the node when it is not needed.
 		keys = append(keys, v1alpha1.DoNotDisruptAnnotation, v1alpha1.LaunchedForAnnotation)
 	}

@@ -71,6 +71,12 @@ spec: {suspend: true}`},
 		"protected pod": {removeAnnotations, `
 metadata: {annotations: {karpenter.sh/do-not-disrupt: "true", a: b, capmgr.io/added-annotations: karpenter.sh/do-not-disrupt}}`, `
 metadata: {annotations: {a: b}}`},
+		"bound pod": {removeAnnotations, `
+metadata: {annotations: {capmgr.io/rights-when-bound: "a,50,preemptible", capmgr.io/minimum-when-bound: a=1, capmgr.io/visible-gpus: GPU-a}}`, `
+metadata: {annotations: {capmgr.io/visible-gpus: GPU-a}}`},
+		"node with maintenance": {undoNode, `
+metadata: {annotations: {capmgr.io/maintenance-at: "2026-07-20T09:00:00Z"}}`, `
+metadata: {}`},
 		"node": {undoNode, `
 metadata: {annotations: {karpenter.sh/do-not-disrupt: "true", cluster-autoscaler.kubernetes.io/scale-down-disabled: "true",
   capmgr.io/capacity-request: a/b, capmgr.io/added-annotations: karpenter.sh/do-not-disrupt}}
