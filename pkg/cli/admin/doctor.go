@@ -24,7 +24,7 @@ func newDoctorCommand() *cobra.Command {
 		Use:   "doctor",
 		Short: "Check the setup of the cluster and the AWS account",
 		Long: `Checks whether the cluster, its queues and the AWS account are set up as the guides describe. For each problem, it
-prints what is wrong and how to fix it. It changes nothing.
+prints what is wrong and how to fix it. It changes nothing. For an observer, it checks only what an observer needs.
 
 The running manager checks its own AWS permissions with dry runs. If the manager cannot be reached, your AWS credentials
 are checked instead.

@@ -38,6 +38,7 @@ type Doctor struct {
 	Leader func(context.Context) (string, error)
 	Now    func() time.Time
 
+	observes  bool
 	ofManager Access
 	inspected *inspection     // This is nil until the groups have been read.
 	pools     []observedGroup // This is nil until the NodePools have been read.
@@ -91,12 +92,17 @@ type check struct {
 	run  func(*Doctor, context.Context) ([]Finding, error)
 }
 
-// checks returns the checks that apply to the configuration.
+// checks returns the checks that apply to the installation and its configuration.
 func (d *Doctor) checks() []check {
 	checks := []check{
 		{"custom resources", (*Doctor).checkCustomResources},
 		{"permissions of capmgr", (*Doctor).checkPermissions},
 		{"manager", (*Doctor).checkManager},
+	}
+	if d.observes {
+		return append(checks, check{"observer", (*Doctor).checkObserver})
+	}
+	checks = append(checks, []check{
 		{"priority classes", (*Doctor).checkPriorityClasses},
 		{"queues", (*Doctor).checkQueues},
 		{"policies", (*Doctor).checkPolicies},
@@ -106,7 +112,7 @@ func (d *Doctor) checks() []check {
 		{"other schedulers", (*Doctor).checkSchedulers},
 		{"GPUs of nodes", (*Doctor).checkGPUs},
 		{"taints of nodes", (*Doctor).checkTaints},
-	}
+	}...)
 	if len(d.groupsOf(v1alpha1.ProviderAWS)) > 0 {
 		checks = append(checks,
 			check{"AWS role", (*Doctor).checkRole},
@@ -130,6 +136,7 @@ func (d *Doctor) checks() []check {
 
 // Run runs all checks.
 func (d *Doctor) Run(ctx context.Context) Report {
+	d.observes = d.isObserver(ctx)
 	report := Report{Findings: []Finding{}, Passed: []string{}}
 	for _, c := range d.checks() {
 		findings, err := c.run(d, ctx)
@@ -150,8 +157,11 @@ func (d *Doctor) Run(ctx context.Context) Report {
 	return report
 }
 
-// groupsOf returns the configured node groups of some providers.
+// groupsOf returns the configured node groups of some providers. An observer ignores them all.
 func (d *Doctor) groupsOf(providers ...v1alpha1.Provider) (groups []*v1alpha1.NodeGroup) {
+	if d.observes {
+		return nil
+	}
 	for k := range d.Config.NodeGroups {
 		if g := &d.Config.NodeGroups[k]; slices.Contains(providers, g.Provider) {
 			groups = append(groups, g)

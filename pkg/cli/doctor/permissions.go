@@ -99,7 +99,7 @@ func (d *Doctor) permissions() (granted []authorizationv1.ResourceAttributes, er
 		return nil, err
 	}
 	for _, r := range clusterRoles {
-		if bound[r.Name] {
+		if bound[r.Name] && d.needsRole(r.Name) {
 			granted = appendPermissions(granted, "", r.Rules)
 		}
 	}
@@ -119,7 +119,7 @@ func (d *Doctor) permissions() (granted []authorizationv1.ResourceAttributes, er
 		return nil, err
 	}
 	for _, r := range roles {
-		if bound[r.Name] {
+		if bound[r.Name] && d.needsRole(r.Name) {
 			granted = appendPermissions(granted, d.Config.LeaderElection.Namespace, r.Rules)
 		}
 	}
