@@ -144,20 +144,23 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 		if err != nil {
 			return nil, nil, err
 		}
-		return s, s.Config, nil
+		return s, withListPrices(s.Config), nil
 	}
 	s, err := loadSnapshot(o.snapshot)
 	if err != nil {
 		return nil, nil, err
 	}
 	if o.config == "" {
-		return s, s.Config, nil
+		return s, withListPrices(s.Config), nil
 	}
 	loaded, err := config.Load(o.config)
 	if err == nil {
 		loaded, err = simulate.ExpandNodePools(loaded, s, nil)
 	}
-	return s, loaded, err
+	if err != nil {
+		return nil, nil, err
+	}
+	return s, withListPrices(loaded), nil
 }
 
 func printPlanJSON(out io.Writer, p *plan.Plan) error {

@@ -87,5 +87,6 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("snapshot %s: %w", name, err)
 	}
+	addSkippedPrices(s)
 	return s, nil
 }
