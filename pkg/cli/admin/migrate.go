@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os/exec"
 	"slices"
 	"strings"
 
@@ -107,7 +108,7 @@ func (o *migration) plan(ctx context.Context) (migrate.Plan, error) {
 	if o.back {
 		return migrate.BackToKAI(c)
 	}
-	i := migrate.Installation{Chart: []string{o.chart}, ConfigFile: o.configFile}
+	i := migrate.Installation{Chart: []string{o.chart}, ConfigFile: o.configFile, HasHelm3: hasHelm3(ctx)}
 	if o.chart == "" {
 		i.Chart = strings.Fields(version.WithLinks(" deploy/chart "))
 	}
@@ -118,6 +119,13 @@ func (o *migration) plan(ctx context.Context) (migrate.Plan, error) {
 		i.Flags = append(i.Flags, "--set", setting)
 	}
 	return migrate.FromKAI(c, i)
+}
+
+// hasHelm3 reports whether helm in the PATH has version 3. If that cannot be told, it is safe to assume a later one: Helm 3 refuses
+// the commands for Helm 4 before anything has changed.
+func hasHelm3(ctx context.Context) bool {
+	out, err := exec.CommandContext(ctx, "helm", "version", "--short").Output()
+	return err == nil && strings.HasPrefix(string(out), "v3.")
 }
 
 func (o *migration) run(ctx context.Context) error {

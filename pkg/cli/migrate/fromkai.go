@@ -17,6 +17,7 @@ type Installation struct {
 	Chart      []string // This is the chart's path or address, possibly with a flag for the version.
 	ConfigFile string   // If it is empty, the chart's own configuration is used.
 	Flags      []string // These flags are passed to Helm, and override the flags that the plan chooses.
+	HasHelm3   bool     // Otherwise, the commands are written for Helm 4 or later.
 }
 
 // kaiPriorityClasses are the priority classes that both KAI's chart and capmgr's chart create.
@@ -109,6 +110,10 @@ func (c *Cluster) install(i Installation) Step {
 	if d == nil {
 		helm := slices.Concat(Helm{"install", manager}, i.Chart,
 			Helm{"--namespace", c.ManagerNamespace, "--create-namespace", "--wait"})
+		// Helm 3 skips a CustomResourceDefinition that exists, but Helm 4 applies the chart's over it. The dry run does not show that.
+		if !i.HasHelm3 {
+			helm = append(helm, "--server-side=false")
+		}
 		if i.ConfigFile != "" {
 			helm = append(helm, "--set-file", "config="+strings.ReplaceAll(i.ConfigFile, ",", `\,`))
 		}
@@ -122,7 +127,10 @@ func (c *Cluster) install(i Installation) Step {
 		return Step{
 			Title:   "Install capmgr",
 			Actions: []Action{slices.Concat(helm, values, i.Flags)},
-			Why:     append([]string{"It takes the queues and priority classes that exist."}, why...),
+			Why: append([]string{
+				"It takes the queues and priority classes that exist.",
+				"Helm 4 needs --server-side=false to keep KAI's definition of Queues. Helm 3 keeps it, and has no such flag.",
+			}, why...),
 		}
 	}
 	s := Step{

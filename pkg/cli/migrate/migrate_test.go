@@ -89,6 +89,17 @@ func checkPlans(t *testing.T, planOf func(*migrate.Cluster) (migrate.Plan, error
 	}
 }
 
+func TestInstallationKeepsTheDefinitionOfQueues(t *testing.T) {
+	for hasHelm3, c := range map[bool]planCase{
+		false: {func(cluster) {}, "--wait --server-side=false --set", "--wait --set"},
+		true:  {func(cluster) {}, "--wait --set", "--wait --server-side"},
+	} {
+		checkPlans(t, func(c *migrate.Cluster) (migrate.Plan, error) {
+			return migrate.FromKAI(c, migrate.Installation{Chart: []string{"chart"}, HasHelm3: hasHelm3})
+		}, map[string]planCase{c.has: c})
+	}
+}
+
 func TestSteps(t *testing.T) {
 	fromKAI := func(c *migrate.Cluster) (migrate.Plan, error) {
 		return migrate.FromKAI(c, migrate.Installation{Chart: []string{"chart"}, ConfigFile: "a,b.yaml"})
