@@ -11,12 +11,11 @@ import (
 func printable(text string) string { return terminal.Escape(text) }
 
 // withColors lets a command write directly to the terminal, so that its colors and cursor movements are not escaped. The
-// command must pass all other text through printable.
+// command must pass all other text through printable, and hide the progress line before it writes.
 func withColors(cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if file := terminal.File(cmd.OutOrStdout()); file != nil && cmd.Flag("output").Value.String() != "json" {
-			terminal.HideProgress()
 			cmd.SetOut(file)
 		}
 		return run(cmd, args)

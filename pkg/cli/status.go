@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
 
 const overviewPath = "/ui/overview.json"
@@ -50,15 +51,16 @@ see docs/ui.md.`,
 				return err
 			}
 			file, _ := out.(*os.File)
-			terminal := file != nil && term.IsTerminal(int(file.Fd()))
-			if watch && terminal {
+			isTerminal := file != nil && term.IsTerminal(int(file.Fd()))
+			if watch && isTerminal {
 				return watchStatus(cmd.Context(), file, leader)
 			}
 			o := &overview.Overview{}
 			if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, o); err != nil {
 				return err
 			}
-			printOverview(out, o, terminal && os.Getenv("NO_COLOR") == "")
+			terminal.HideProgress()
+			printOverview(out, o, isTerminal && os.Getenv("NO_COLOR") == "")
 			return nil
 		},
 	}
@@ -72,8 +74,12 @@ see docs/ui.md.`,
 func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) error {
 	const clearScreen, home, clearLine, clearRest = "\x1b[2J", "\x1b[H", "\x1b[K", "\x1b[J"
 	const cutLines, wrapLines = "\x1b[?7l", "\x1b[?7h"
-	fmt.Fprint(out, clearScreen+cutLines)
-	defer fmt.Fprint(out, wrapLines)
+	// Each update turns wrapping on again, because Ctrl-C may end the process without running deferred calls.
+	draw := func(text string) {
+		terminal.HideProgress()
+		fmt.Fprint(out, cutLines+home+text+wrapLines)
+	}
+	fmt.Fprint(out, clearScreen)
 	ticks := time.NewTicker(watchInterval)
 	defer ticks.Stop()
 	for {
@@ -83,7 +89,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 			return nil
 		}
 		if err != nil {
-			fmt.Fprintf(out, "%s%s%s\n", home, oneLine(err), clearLine) // The rest of the screen stays as it was.
+			draw(oneLine(err) + clearLine + "\n") // The rest of the screen stays as it was.
 		} else {
 			var text strings.Builder
 			printOverview(&text, o, os.Getenv("NO_COLOR") == "")
@@ -91,8 +97,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 			if err != nil {
 				return fmt.Errorf("get the size of the terminal: %w", err)
 			}
-			fmt.Fprint(out, home+strings.ReplaceAll(firstLines(text.String(), height-1), "\n", clearLine+"\n")+
-				clearRest)
+			draw(strings.ReplaceAll(firstLines(text.String(), height-1), "\n", clearLine+"\n") + clearRest)
 		}
 		select {
 		case <-ctx.Done():
