@@ -39,7 +39,7 @@ func ConfigOf(cmd *cobra.Command) (*v1alpha1.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, err := kube.Discover(rc); err != nil {
+	if err := Reach(cmd.Context(), rc); err != nil {
 		return nil, err
 	}
 	c, err := kube.NewClient(rc, kube.NewScheme())

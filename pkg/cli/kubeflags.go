@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -86,6 +87,22 @@ func ClusterOf(cmd *cobra.Command) (*rest.Config, error) {
 		return nil, err
 	}
 	return flags.restConfig()
+}
+
+// Reach returns an error unless the API server answers. It returns as soon as ctx is done, although the request cannot be
+// canceled, so that Ctrl-C also stops commands that Main waits for.
+func Reach(ctx context.Context, rc *rest.Config) error {
+	result := make(chan error, 1)
+	go func() {
+		_, err := kube.Discover(rc)
+		result <- err
+	}()
+	select {
+	case err := <-result:
+		return err
+	case <-ctx.Done():
+		return fmt.Errorf("connect to the API server at %s: %w", rc.Host, ctx.Err())
+	}
 }
 
 // restConfig returns the connection that the flags select.

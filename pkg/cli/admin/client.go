@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"context"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -67,8 +68,8 @@ func tuned(config *rest.Config) *rest.Config {
 }
 
 // connect is like manager.NewClient, but fails immediately if the API server cannot be reached.
-func connect(rc *rest.Config) (client.Client, error) {
-	if _, err := kube.Discover(rc); err != nil {
+func connect(ctx context.Context, rc *rest.Config) (client.Client, error) {
+	if err := cli.Reach(ctx, rc); err != nil {
 		return nil, err
 	}
 	return manager.NewClient(rc)

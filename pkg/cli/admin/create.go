@@ -177,7 +177,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	if err != nil {
 		return err
 	}
-	c, err := connect(rc)
+	c, err := connect(cmd.Context(), rc)
 	if err != nil {
 		return err
 	}

@@ -62,7 +62,7 @@ const examineTimeout = 2 * time.Minute
 func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doctor.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, examineTimeout)
 	defer cancel()
-	c, err := connect(rc)
+	c, err := connect(ctx, rc)
 	if err != nil {
 		return doctor.Report{}, err
 	}

@@ -35,7 +35,7 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, otherwise)
 	}
-	c, err := connect(rc)
+	c, err := connect(ctx, rc)
 	if err != nil {
 		return fmt.Errorf("%w; %s", err, otherwise)
 	}

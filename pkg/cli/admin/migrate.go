@@ -95,7 +95,7 @@ func (o *migration) complete(cmd *cobra.Command) error {
 		Context:    cmd.Flag("context").Value.String(),
 	}
 	o.answers, o.out = bufio.NewScanner(cmd.InOrStdin()), cmd.OutOrStdout()
-	o.client, err = connect(tuned(rc))
+	o.client, err = connect(cmd.Context(), tuned(rc))
 	return err
 }
 

@@ -50,7 +50,7 @@ Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --repli
 }
 
 func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *rest.Config, dryRun, force bool) error {
-	c, err := connect(rc)
+	c, err := connect(ctx, rc)
 	if err != nil {
 		return err
 	}
