@@ -13,6 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/util/kube"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
@@ -44,12 +45,15 @@ func configAndCluster(cmd *cobra.Command) (*v1alpha1.Config, *rest.Config, error
 	return config, tuned(rc), nil
 }
 
+const connecting = "Connecting to the cluster..."
+
 // runWithCluster adds the flags that select a configuration and a cluster to a command, and makes the command call run with both.
 func runWithCluster(cmd *cobra.Command, run func(*v1alpha1.Config, *rest.Config) error) *cobra.Command {
 	cli.AddClusterFlags(cmd)
 	cli.AddConfigFlags(cmd)
 	cmd.RunE = func(*cobra.Command, []string) error {
 		setLogger(errorsOnly)
+		terminal.SetProgress(connecting)
 		config, rc, err := configAndCluster(cmd)
 		if err != nil {
 			return err

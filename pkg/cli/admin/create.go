@@ -19,6 +19,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -177,6 +178,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	if err != nil {
 		return err
 	}
+	terminal.SetProgress(connecting)
 	c, err := connect(cmd.Context(), rc)
 	if err != nil {
 		return err

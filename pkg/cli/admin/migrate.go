@@ -15,6 +15,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/migrate"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
@@ -95,12 +96,14 @@ func (o *migration) complete(cmd *cobra.Command) error {
 		Context:    cmd.Flag("context").Value.String(),
 	}
 	o.answers, o.out = bufio.NewScanner(cmd.InOrStdin()), cmd.OutOrStdout()
+	terminal.SetProgress(connecting)
 	o.client, err = connect(cmd.Context(), tuned(rc))
 	return err
 }
 
 // plan returns what remains to do in the cluster as it is now.
 func (o *migration) plan(ctx context.Context) (migrate.Plan, error) {
+	terminal.SetProgress("Reading the cluster...")
 	c, err := o.readCluster(ctx)
 	if err != nil {
 		return migrate.Plan{}, err
@@ -166,6 +169,7 @@ func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 		asked = append(asked, step.Title)
 		step.Fprint(o.out, len(asked), o.target)
 		if o.agrees(ctx) {
+			terminal.SetProgress("Taking the step, which can take a few minutes...")
 			if err := (migrate.Migration{Client: o.client, Target: o.target}).Take(ctx, step); err != nil {
 				return fmt.Errorf("step %q: %w", step.Title, err)
 			}

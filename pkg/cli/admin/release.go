@@ -26,6 +26,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
+	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
@@ -66,12 +67,15 @@ func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc 
 				"or pass --force", holder, election.Namespace)
 		}
 	}
+	const searching = "Looking for changes to undo..."
 	objects := 0
 	gangs := kinds.BuiltIn().With(config.WorkloadKinds).Gangs()
 	r := release.Release{Client: c, DryRun: dryRun, Gangs: gangs, Report: func(object string, undone []string) {
 		objects++
 		fmt.Fprintf(out, "%s: %s\n", object, strings.Join(undone, ", "))
+		terminal.SetProgress(searching)
 	}}
+	terminal.SetProgress(searching)
 	if err := r.Run(ctx); err != nil {
 		return err
 	}
