@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -41,7 +42,8 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) e
 	for next := name; next != "" && queues[next] == nil; next = queues[next].Spec.ParentQueue {
 		q := &queuev2.Queue{}
 		err := c.Get(cmd.Context(), client.ObjectKey{Name: next}, q)
-		if next != name && isHidden(err) {
+		// The client refuses to ask for some invalid names, and spec.parentQueue can be any text.
+		if next != name && (isHidden(err) || len(validation.IsDNS1123Subdomain(next)) > 0) {
 			break
 		}
 		if err != nil {
