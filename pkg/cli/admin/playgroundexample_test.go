@@ -35,6 +35,18 @@ func (p testPlayground) shows(path string, texts ...string) {
 	}
 }
 
+// Users copy this file as the start of their own configuration.
+func TestExampleConfigurationHasNoWarnings(t *testing.T) {
+	var out strings.Builder
+	root := NewCommand()
+	root.SetArgs([]string{"check", "example/config.yaml"})
+	root.SetOut(&out)
+	root.SetErr(&out)
+	if err := root.ExecuteContext(t.Context()); err != nil || out.String() != "example/config.yaml is valid\n" {
+		t.Errorf("got the error %v and the output:\n%s", err, &out)
+	}
+}
+
 func TestExampleOpensWithAPast(t *testing.T) {
 	p := startExample(t)
 	p.shows("/ui/", "Things to try", "benchmark has finished", "Waiting workloads", "tune", "transcribe", "Spent in October", "Daily cost")

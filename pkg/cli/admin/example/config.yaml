@@ -2,6 +2,7 @@
 apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 defaultQueue: default
+webhook: {}
 limits:
   maxHourlyCost: 60 # dollars, for the whole cluster
 nodeGroups: # The playground takes the instance type from the name.
