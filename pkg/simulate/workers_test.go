@@ -110,6 +110,9 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 	if err := w.EndRayJob("ml", "job", false); err != nil {
 		t.Fatal(err)
 	}
+	if end := store.Get[*rayv1.RayJob](w.Objects, "ml", "job").Status.EndTime; end == nil || !end.Time.Equal(w.Now) {
+		t.Errorf("the job has the end time %v, want %s", end, w.Now)
+	}
 	w.Advance(w.Now.Add(time.Minute))
 	if gangs := w.Snapshot().Gangs; len(gangs) > 0 || len(w.Pods()) > 0 {
 		t.Errorf("completed: %d gangs, %d pods", len(gangs), len(w.Pods()))

@@ -106,9 +106,9 @@ func (c *Cluster) EndRayJob(namespace, name string, failed bool) error {
 		return err
 	}
 	j = j.DeepCopy()
-	j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusComplete
+	j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatusComplete, &metav1.Time{Time: c.Now}
 	if failed {
-		j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusRetrying
+		j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatusRetrying, nil
 	}
 	if failed || j.Spec.ShutdownAfterJobFinishes {
 		if err := c.kubeRay.shutDown(j); err != nil {

@@ -2,19 +2,16 @@
 package playground
 
 import (
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-
 	"cmp"
 	"context"
 	"time"
+
+	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
-	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
@@ -135,17 +132,7 @@ func (p *Playground) endGangs() error {
 			if err := p.world.EndGang(g); err != nil {
 				return err
 			}
-			p.recordEnd(g)
 		}
 	}
 	return nil
-}
-
-// recordEnd sets the end time of a RayJob, as KubeRay does. The page needs it to show what the job has cost since it finished.
-func (p *Playground) recordEnd(g *snapshot.Gang) {
-	if j, err := controlplane.Lookup[*rayv1.RayJob](p.world.APIServer, g.Namespace, g.Name); err == nil && g.Kind == "RayJob" {
-		j = j.DeepCopy()
-		j.Status.EndTime = &metav1.Time{Time: p.Now()}
-		p.world.Put(j)
-	}
 }
