@@ -47,11 +47,9 @@ func NodeOf(in Input, viewer Viewer, name string) *NodeDetails {
 			out.Launched, out.Cost = i.Launched, costOf(g.Price, s.Now.Sub(i.Launched))
 			out.History = append(out.History, Event{Time: i.Launched, Text: v.render(message.Plain("Launched"))})
 		}
-		if !n.IdleSince.IsZero() && n.RemovalBlocked == "" && len(g.Instances) > g.Min {
-			out.Expected = []Event{
-				{Time: n.IdleSince.Add(g.ScaleDownAfterIdle), Text: v.render(message.Plain("Terminated, if it stays idle"))},
-			}
-		}
+	}
+	if at := expectedTermination(n, g); !at.IsZero() {
+		out.Expected = []Event{{Time: at, Text: v.render(message.Plain("Will be terminated if it stays idle"))}}
 	}
 	for _, event := range []Event{
 		{Time: n.UsableSince, Text: v.render(message.Plain("Became usable"))},

@@ -194,11 +194,23 @@ func nodeOf(
 		}
 	case !n.IdleSince.IsZero():
 		out.State, out.note = NodeIdle, message.Format("idle since %s", Clock(n.IdleSince, in.Snapshot.Now))
-		if g != nil && n.RemovalBlocked == "" && len(g.Instances) > g.Min && !g.IsReserved(n.InstanceID) {
-			out.note = message.Format("idle, to be terminated at %s", Clock(n.IdleSince.Add(g.ScaleDownAfterIdle), in.Snapshot.Now))
+		if at := expectedTermination(n, g); !at.IsZero() {
+			out.note = message.Format("idle, to be terminated at %s", Clock(at, in.Snapshot.Now))
 		}
 	}
 	return out
+}
+
+// expectedTermination returns when capmgr terminates a node if it stays idle. It returns zero if the node is not idle, or if capmgr
+// keeps it. g is nil for a node without a group.
+func expectedTermination(n *snapshot.Node, g *snapshot.NodeGroup) time.Time {
+	if g == nil || n.IdleSince.IsZero() || n.RemovalBlocked != "" || !scaling.MayShrink(g) || len(g.Instances) <= g.Min {
+		return time.Time{}
+	}
+	if g.IsReserved(n.InstanceID) && !n.Cordoned { // Its reservation is billed either way.
+		return time.Time{}
+	}
+	return n.IdleSince.Add(g.ScaleDownAfterIdle)
 }
 
 // arrival is what is known about an instance that is booting.

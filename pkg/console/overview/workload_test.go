@@ -66,6 +66,31 @@ func TestNode(t *testing.T) {
 	}
 }
 
+func TestOnlyRealTerminationsAreAnnounced(t *testing.T) {
+	for name, test := range map[string]struct {
+		change     func(*snapshot.NodeGroup)
+		terminated bool
+	}{
+		"on demand": {func(*snapshot.NodeGroup) {}, true},
+		"reserved": {func(g *snapshot.NodeGroup) {
+			g.Reservations = []snapshot.CapacityReservation{{ID: "cr-1"}}
+			for k := range g.Instances {
+				g.Instances[k].Reserved = true
+			}
+		}, false},
+		"removed by another autoscaler": {func(g *snapshot.NodeGroup) { g.RemovesNodes = true }, false},
+		"at the minimum":                {func(g *snapshot.NodeGroup) { g.Min = len(g.Instances) }, false},
+	} {
+		const idle = "ip-10-1-0-6"
+		in := incidents.Healthy()
+		test.change(in.Snapshot.NodeGroup(in.Snapshot.Node(idle).Group))
+		n := overview.NodeOf(in, everything(), idle)
+		if strings.Contains(n.Headline.String(), "terminated") != test.terminated || len(n.Expected) > 0 != test.terminated {
+			t.Errorf("%s: got the headline %q, and the expected events %v", name, n.Headline, n.Expected)
+		}
+	}
+}
+
 func TestFinishedWorkloadShowsItsCost(t *testing.T) {
 	o := overview.Of(incidents.Named("finished-job"))
 	// The workload has filled two g5.12xlarge for the two hours since it failed.
