@@ -30,6 +30,8 @@ type record struct {
 	about []message.Object
 	// key identifies the step, so that a step that is planned again because it has not finished is recorded only once.
 	key string
+	// subject is set for steps that can be taken again with the same key, such as a resize. It names what the step changes.
+	subject string
 	// terminated is the number of nodes that were terminated.
 	terminated int
 }
@@ -37,6 +39,12 @@ type record struct {
 // recordAbout returns a record that concerns one workload.
 func recordAbout(o snapshot.ObjectRef, key string, text message.Text) record {
 	return record{key: key, text: text, about: []message.Object{o.Object()}}
+}
+
+// changing returns the record with a subject.
+func (r record) changing(subject string) record {
+	r.subject = subject
+	return r
 }
 
 // because returns the reason of a step as a suffix for a sentence. Only users of the workload's namespace may read it.
@@ -67,17 +75,15 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 		return evictionRecord(step)
 	case plan.Suspend:
 		if step.Beneficiary.UID == "" { // A preemption is recorded by the eviction of its pods instead.
-			return recordAbout(step.Object, "suspend/"+step.Object.UID,
-				message.Format("Suspended %s%s", workload(step.Object), because(step.Object, step.Reason)))
+			text := message.Format("Suspended %s%s", workload(step.Object), because(step.Object, step.Reason))
+			return recordAbout(step.Object, "suspend", text).changing(step.Object.UID)
 		}
 	case plan.Resume:
-		key := "resume/" + step.Object.UID + s.Now.Truncate(time.Minute).String()
-		return recordAbout(step.Object, key, message.Format("Resumed %s", workload(step.Object)))
+		return recordAbout(step.Object, "resume", message.Format("Resumed %s", workload(step.Object))).changing(step.Object.UID)
 	case plan.ResizeWorkerGroup:
 		if step.From != step.To {
-			key := fmt.Sprintf("resize/%s/%s/%d/%d", step.Cluster.UID, step.Name, step.From, step.To)
-			return recordAbout(step.Cluster, key,
-				message.Format("Scaled %s from %d to %s", workload(step.Cluster), step.From, plan.Count(step.To, "worker")))
+			text := message.Format("Scaled %s from %d to %s", workload(step.Cluster), step.From, plan.Count(step.To, "worker"))
+			return recordAbout(step.Cluster, fmt.Sprintf("resize/%d/%d", step.From, step.To), text).changing(step.Cluster.UID + "/" + step.Name)
 		}
 	case plan.TerminateNode:
 		r := record{

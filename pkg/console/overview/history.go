@@ -24,6 +24,9 @@ const (
 	samplePeriod   = 24 * time.Hour
 )
 
+// retryWindow is how soon an equal change has to be planned again to count as a retry, and not as a new action.
+const retryWindow = time.Minute
+
 // History remembers what a single cycle cannot tell: what capmgr has done, how long problems have lasted, and what queues have
 // used during the last day. It is initialized from the objects in the cluster, so a restart of the manager only loses the
 // history of workloads and nodes that no longer exist.
@@ -32,6 +35,8 @@ type History struct {
 	started time.Time
 	// records has the oldest record first.
 	records []record
+	// changes has the step that was last planned for each subject within the retryWindow.
+	changes map[string]record
 	// seen has the time at which each current problem was first seen, by its ID.
 	seen map[string]time.Time
 	// healthySince is zero while a problem needs attention.
@@ -45,9 +50,10 @@ type History struct {
 func (h *History) Add(in Input) {
 	now := in.Snapshot.Now
 	if h.started.IsZero() {
-		h.started = now
+		h.started, h.changes = now, map[string]record{}
 		h.restore(in)
 	}
+	maps.DeleteFunc(h.changes, func(_ string, r record) bool { return now.Sub(r.time) > retryWindow })
 	for _, step := range in.Plan.Steps {
 		if r := recordOf(in.Snapshot, step); !r.text.IsZero() {
 			r.time = now
@@ -63,14 +69,25 @@ func (h *History) Add(in Input) {
 // Clone returns a copy of the history that later cycles do not change. The copy can share the slices, because cycles only append to them.
 func (h *History) Clone() *History {
 	out := *h
-	out.samples = maps.Clone(h.samples)
+	out.samples, out.changes = maps.Clone(h.samples), maps.Clone(h.changes)
 	return &out
 }
 
-func (h *History) add(r record) {
+// isRetry reports whether a step has been recorded before, and is only planned again because it has not finished.
+func (h *History) isRetry(r record) bool {
+	if r.subject != "" {
+		return h.changes[r.subject].key == r.key
+	}
 	const again = 100 // Only this many recent records are searched for a duplicate.
-	recent := h.records[max(0, len(h.records)-again):]
-	if slices.ContainsFunc(recent, func(a record) bool { return a.key == r.key }) {
+	return slices.ContainsFunc(h.records[max(0, len(h.records)-again):], func(a record) bool { return a.key == r.key })
+}
+
+func (h *History) add(r record) {
+	isRetry := h.isRetry(r)
+	if r.subject != "" {
+		h.changes[r.subject] = r
+	}
+	if isRetry {
 		return
 	}
 	h.records = append(h.records, r)

@@ -49,6 +49,40 @@ func TestHistory(t *testing.T) {
 	}
 }
 
+func TestRepeatedActionsAreListed(t *testing.T) {
+	cluster := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "vision", Name: "elastic", UID: "elastic"}
+	shrink, grow := plan.ResizeWorkerGroup{Cluster: cluster, From: 6, To: 4}, plan.ResizeWorkerGroup{Cluster: cluster, From: 4, To: 6}
+	suspend, resume := plan.Suspend{Object: cluster}, plan.Resume{Object: cluster}
+	for name, test := range map[string]struct {
+		steps    []plan.Step
+		interval time.Duration
+		want     int
+	}{
+		"retries":                    {[]plan.Step{shrink, shrink, shrink, shrink}, 40 * time.Second, 1},
+		"back and forth":             {[]plan.Step{shrink, grow, shrink, grow}, time.Second, 4},
+		"undone by another client":   {[]plan.Step{shrink, shrink}, time.Hour, 2},
+		"suspended after each pause": {[]plan.Step{suspend, resume, suspend}, time.Hour, 3},
+	} {
+		in := incidents.Healthy()
+		for _, step := range test.steps {
+			s := *in.Snapshot
+			s.Now = s.Now.Add(test.interval)
+			in.Now, in.Snapshot = s.Now, &s
+			in.Plan = &plan.Plan{Statuses: in.Plan.Statuses, Queues: in.Plan.Queues, Steps: []plan.Step{step}}
+			in.History.Add(in)
+		}
+		got := 0
+		for _, event := range overview.Activity(in, everything()) {
+			if strings.Contains(event.Text.String(), cluster.Name) {
+				got++
+			}
+		}
+		if got != test.want {
+			t.Errorf("%s: got %d events, want %d", name, got, test.want)
+		}
+	}
+}
+
 // TestHistoryIsBounded: a year of acts takes no more memory than some hours.
 func TestHistoryIsBounded(t *testing.T) {
 	in := incidents.Healthy()
