@@ -26,6 +26,8 @@ type Input struct {
 
 	// WebhookError says why the webhook cannot serve requests. It is empty if the webhook works or is not configured.
 	WebhookError string
+	// DamagedLedger has the names of the ledger's ConfigMaps that contain damaged data.
+	DamagedLedger []string
 }
 
 // Overview is the state of a cluster.

@@ -131,6 +131,7 @@ type finder struct {
 func findProblems(in Input) *finder {
 	f := &finder{Input: in, causes: map[string]*cause{}, expected: map[*snapshot.Gang]bool{}}
 	f.findWebhookError()
+	f.findDamagedLedger()
 	for k, g := range in.Snapshot.Gangs {
 		f.checkGang(waiter{g, in.Plan.Statuses[k]}) // Both lists are sorted by gang ID.
 	}

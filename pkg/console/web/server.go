@@ -49,6 +49,7 @@ type Server struct {
 	trials chan struct{}
 
 	// Ledger returns the latest ledger, or nil if there is none yet. It should return the same pointer until the ledger changes.
+	// It must not block, because each scheduling cycle calls it.
 	Ledger   func() *ledger.Ledger
 	reporter usage.Reporter
 	answers  ledgerAnswers
@@ -92,6 +93,11 @@ func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 			Plan:         p,
 			History:      &s.history,
 			WebhookError: s.WebhookError(),
+		}
+		if l := s.latestLedger(); l != nil {
+			for _, d := range l.Damage {
+				in.DamagedLedger = append(in.DamagedLedger, d.Object)
+			}
 		}
 		s.history.Add(in)
 		s.last = &in

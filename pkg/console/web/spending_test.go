@@ -74,6 +74,23 @@ func TestWorkloadPageCountsEarlierRuns(t *testing.T) {
 	}
 }
 
+func TestDamagedLedgerIsAProblemForOperators(t *testing.T) {
+	in := incidents.Healthy()
+	l := incidents.Ledger(in.Snapshot, ledger.Day)
+	l.Damage = []ledger.Damage{{Object: "capmgr-ledger-day-3", Problem: "wrong checksum"}}
+	for isOperator, namespaces := range map[bool]func(string) bool{true: nil, false: func(n string) bool { return n == "vision" }} {
+		s, url := start(t, in, namespaces)
+		s.Ledger = func() *ledger.Ledger { return l }
+		s.Record(in.Snapshot, in.Plan)
+		for _, path := range []string{"/ui/", "/ui/overview.json"} {
+			if _, page := get(t, url+path); strings.Contains(page, "capmgr-ledger-day-3") != isOperator ||
+				strings.Contains(page, "Healthy") == isOperator {
+				t.Errorf("%s, seen by an operator: %t:\n%s", path, isOperator, page)
+			}
+		}
+	}
+}
+
 func TestUsageRefusals(t *testing.T) {
 	in := incidents.Healthy()
 	s, _ := start(t, in, nil)
