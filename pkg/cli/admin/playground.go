@@ -116,7 +116,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	if p.isExample {
 		start.Time = exampleBegins
 	}
-	p.setUpPage() //nolint:contextcheck // Advice is computed later, within its own time limit.
+	p.setUpPage(ctx)
 	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
 		p.page.Record(s, done)
@@ -141,11 +141,11 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 
 // run serves the playground until ctx is done. page is the ui command, which connects to the playground like any other client.
 func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error {
-	server, err := p.serve(ctx)
+	stop, err := p.serve(ctx)
 	if err != nil {
 		return err
 	}
-	defer server.Close()
+	defer stop()
 	if err := connectToPlayground(page); err != nil {
 		return err
 	}

@@ -51,11 +51,11 @@ func openPlayground(t *testing.T, o playgroundOptions) testPlayground {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server, err := p.serve(t.Context())
+	stop, err := p.serve(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { server.Close() })
+	t.Cleanup(stop)
 	return testPlayground{p, t}
 }
 

@@ -22,8 +22,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// setUpPage connects the manager's web page to the playground. Its only user may see everything.
-func (p *playgroundSession) setUpPage() {
+// setUpPage connects the manager's web page to the playground. Its only user may see everything. Simulations end when ctx is done.
+func (p *playgroundSession) setUpPage(ctx context.Context) {
 	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
 	p.page.Now = func() time.Time { return *p.now.Load() }
 	p.page.Ledger = p.ledger.Load
@@ -41,13 +41,15 @@ func (p *playgroundSession) setUpPage() {
 			Now:      time.Now,
 			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
 		}
-		return a.Advise(in, gang)
+		return a.AdviseContext(ctx, in, gang)
 	}
 }
 
 // serve listens on the loopback interface like a manager, and writes a kubeconfig for the other commands. A token keeps other
 // users of the machine from reading the playground, which may contain a snapshot of a real cluster.
-func (p *playgroundSession) serve(ctx context.Context) (*http.Server, error) {
+//
+// The returned function stops the server, and waits for the simulations that its pages have started.
+func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
 	path, err := playgroundKubeconfig()
 	if err != nil {
 		return nil, err
@@ -78,7 +80,10 @@ func (p *playgroundSession) serve(ctx context.Context) (*http.Server, error) {
 		TLSConfig:         &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS13},
 	}
 	go func() { _ = server.ServeTLS(listener, "", "") }() // It returns when the server is closed.
-	return server, nil
+	return func() {
+		_ = server.Close()
+		p.page.Close()
+	}, nil
 }
 
 func (p *playgroundSession) handler(token string) http.Handler {

@@ -4,6 +4,7 @@ package advisor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,7 +37,12 @@ const (
 // Advise returns the forecast without a change, followed by the changes that would start a gang sooner. The changes that harm
 // other workloads least come first, and among equals the ones with the earliest start.
 func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Duration(float64(maxAdviceTime)/advisorShare))
+	return a.AdviseContext(context.Background(), in, id)
+}
+
+// AdviseContext is like Advise, but returns what it has found so far as soon as ctx is done.
+func (a *Advisor) AdviseContext(ctx context.Context, in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(float64(maxAdviceTime)/advisorShare))
 	defer cancel()
 	s := a.Snapshot(a.Now())
 	before, err := a.simulate(ctx, s, a.Config, id)
@@ -46,6 +52,9 @@ func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Chan
 	none := before.change(id)
 	var changes []overview.Change
 	try := func(c candidate) (helps bool, err error) {
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return false, nil
+		}
 		cluster, config := c.apply(s, a.Config)
 		after, err := a.simulate(ctx, cluster, config, id)
 		change := after.change(id)

@@ -18,6 +18,18 @@ type advice struct {
 	changes map[snapshot.GangID]simulated
 	// running keeps a second simulation from starting before the first one has ended.
 	running bool
+	// closed keeps requests that outlast the server from starting a simulation.
+	closed      bool
+	simulations sync.WaitGroup
+}
+
+// Close waits for the simulation that a page has started, and lets no page start another one.
+func (s *Server) Close() {
+	a := &s.advice
+	a.mu.Lock()
+	a.closed = true
+	a.mu.Unlock()
+	a.simulations.Wait()
 }
 
 type simulated struct {
@@ -33,9 +45,9 @@ func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Ch
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	last, known := a.changes[id]
-	if !a.running && (!known || in.Now.Sub(last.at) > adviceAge) {
+	if !a.running && !a.closed && (!known || in.Now.Sub(last.at) > adviceAge) {
 		a.running = true
-		go s.simulate(in, id)
+		a.simulations.Go(func() { s.simulate(in, id) })
 	}
 	return last.changes
 }
