@@ -78,9 +78,9 @@ func nameOf(raises []scaling.Raise) message.Text {
 		var name message.Text
 		switch r.Kind {
 		case scaling.MaxHourlyCost:
-			name = message.Format("Raise the budget of %s to $%s/h", owner, r.Value())
+			name = message.Format("Raise the budget of %s to %s/h", owner, overview.Hourly(roundUpToCent(r.To)))
 		case scaling.MaxMonthlyCost:
-			name = message.Format("Raise the monthly budget of %s to $%s", owner, whatif.Value(r))
+			name = message.Format("Raise the monthly budget of %s to %s", owner, overview.Sum(snapshot.Dollars(r.To)))
 		case scaling.MaxGPUsOfQueue, scaling.NotConfigured:
 			name = message.Format("Let %s buy nodes with up to %s", owner, snapshot.FormatGPUs(r.To))
 		case scaling.MaxNewNodesPerHour:
@@ -95,6 +95,12 @@ func nameOf(raises []scaling.Raise) message.Text {
 		names = append(names, name)
 	}
 	return message.Sentences(slices.CompactFunc(names, message.Text.Equal)...)
+}
+
+// roundUpToCent returns the amount that the suggested command sets, which must not be less than what is needed.
+func roundUpToCent(micros int64) snapshot.Dollars {
+	const cent = 10_000
+	return snapshot.Dollars((micros + cent - 1) / cent * cent)
 }
 
 // annotateQueues makes the raises whose limits are set in the annotations of Queues.

@@ -55,6 +55,16 @@ var english = message.NewPrinter(language.English)
 // Thousands prints a number with separators, as in "3,150". It rounds to a whole number.
 func Thousands[N ~int | ~int64 | ~float64](n N) string { return english.Sprintf("%.0f", float64(n)) }
 
+// Sum prints an amount of money, as in "$22.69" or "$4,918". It leaves out the cents from $100 upward. All pages use it for sums,
+// and Hourly for prices.
+func Sum(d snapshot.Dollars) string {
+	const dollar, halfCent = 1_000_000, 5_000
+	if d+halfCent < 100*dollar {
+		return Hourly(d)
+	}
+	return "$" + Thousands(float64(d)/dollar)
+}
+
 // Hourly prints a price per hour, rounded to cents, as in "$4,918.06".
 func Hourly(d snapshot.Dollars) string {
 	cents := (int64(d) + 5_000) / 10_000

@@ -120,6 +120,9 @@ func TestTexts(t *testing.T) {
 		overview.Thousands(-1234567):                   "-1,234,567",
 		overview.Thousands(0):                          "0",
 		overview.Hourly(snapshot.Dollars(4918_056789)): "$4,918.06",
+		overview.Sum(22_688_000):                       "$22.69",
+		overview.Sum(99_999_000):                       "$100",
+		overview.Sum(1_400_000_000):                    "$1,400",
 		overview.Hourly(snapshot.Dollars(4_000)):       "$0.00",
 	} {
 		if got != want {

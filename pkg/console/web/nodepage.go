@@ -44,7 +44,7 @@ func (v nodeView) parts(f frame) []part {
 		{"node-health", banner("State and money", about,
 			g.If(v.GPUs > 0, figure("GPUs", used, fmt.Sprintf("%d of %d in use", v.Used, v.GPUs))),
 			g.If(v.Hourly != 0, figure("Price", perHour(v.Hourly), "")),
-			g.If(v.Cost != 0, figure("Cost so far", g.Text(overview.Hourly(v.Cost)), "since "+f.clock(v.Launched))))},
+			g.If(v.Cost != 0, figure("Cost so far", g.Text(overview.Sum(v.Cost)), "since "+f.clock(v.Launched))))},
 		{"node-workloads", section("h-runs", len(v.Workloads) > 0,
 			heading("h-runs", plan.Count(len(v.Workloads), "workload")),
 			table("", v.Workloads, nameColumn, column[workload]{"Queue", "", queue},

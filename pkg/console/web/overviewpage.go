@@ -89,7 +89,7 @@ func (v overviewView) health() element {
 			"on "+plan.Count(usable, "node")+choose(booting > 0, fmt.Sprintf(", %d more booting", booting), ""))),
 		figure("Waiting", withUnit(overview.Thousands(waiting), choose(waiting == 1, " workload", " workloads")), longest),
 		g.If(m.Hourly > 0, figure("Cost now", perHour(m.Hourly), idle)),
-		month.spentFigure(month.Total, "forecast "+money(month.Total.Forecast)),
+		month.spentFigure(month.Total, "forecast "+overview.Sum(month.Total.Forecast)),
 		month.wasteFigure())
 }
 

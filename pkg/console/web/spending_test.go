@@ -69,7 +69,7 @@ func TestWorkloadPageCountsEarlierRuns(t *testing.T) {
 	s.Ledger = func() *ledger.Ledger { return l }
 	s.Record(in.Snapshot, in.Plan)
 	// Its pods started 85 minutes ago, but it has paid for two nodes at $5.672 for a day.
-	if _, page := get(t, url+"/ui/workloads/vision/raycluster/detector"); !strings.Contains(page, "$272.26") {
+	if _, page := get(t, url+"/ui/workloads/vision/raycluster/detector"); !strings.Contains(page, ">$272<") {
 		t.Errorf("got\n%s", textOf(page))
 	}
 }

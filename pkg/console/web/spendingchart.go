@@ -120,7 +120,7 @@ func (c chart) stack(p ledger.Point, format string, layers []layer, x, width flo
 			continue
 		}
 		below := c.y(inDollars(total))
-		total, tooltip = total+cost, tooltip+"\n"+l.name+": "+money(cost)
+		total, tooltip = total+cost, tooltip+"\n"+l.name+": "+overview.Sum(cost)
 		top := c.y(inDollars(total))
 		rects = append(rects, svg.El("rect", svg.Attrs{
 			"class": "solid " + l.color, "x": svg.Percent(x + width/8), "width": svg.Percent(width * 3 / 4), "y": top, "height": below - top,
@@ -129,5 +129,5 @@ func (c chart) stack(p ledger.Point, format string, layers []layer, x, width flo
 	if p.Usage.Estimated.Cost > 0 {
 		tooltip += "\nA part of this is an estimate."
 	}
-	return svg.El("g", nil, svg.El("title", nil, g.Text(p.Start.Format(format)+": "+money(total)+tooltip)), rects)
+	return svg.El("g", nil, svg.El("title", nil, g.Text(p.Start.Format(format)+": "+overview.Sum(total)+tooltip)), rects)
 }

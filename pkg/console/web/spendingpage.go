@@ -64,21 +64,12 @@ func (v spendingView) parts(frame) []part {
 	}
 }
 
-// money formats an amount. It leaves out the cents from $100 upward.
-func money(d snapshot.Dollars) string {
-	const dollar = 1_000_000
-	if d < 100*dollar {
-		return overview.Hourly(d)
-	}
-	return "$" + overview.Thousands(float64(d)/dollar)
-}
-
 // spent prints the cost of some usage, with a tilde if a part of it is an estimate.
 func spent(u ledger.Usage) g.Node {
 	if u.Estimated.Cost == 0 {
-		return g.Text(money(u.Total().Cost))
+		return g.Text(overview.Sum(u.Total().Cost))
 	}
-	return h.Span(h.Title(money(u.Estimated.Cost)+" of this is an estimate"), g.Text("~"+money(u.Total().Cost)))
+	return h.Span(h.Title(overview.Sum(u.Estimated.Cost)+" of this is an estimate"), g.Text("~"+overview.Sum(u.Total().Cost)))
 }
 
 // percentOf formats the cost of a part as a percentage of the cost of the whole.
@@ -89,14 +80,14 @@ func percentOf(part, whole ledger.Amount) string {
 func exceedsBudget(s usage.Spending) bool { return s.Budget != nil && s.Forecast > *s.Budget }
 
 func forecastOf(s usage.Spending) g.Node {
-	return h.Span(g.If(exceedsBudget(s), h.Class("bad")), g.Text(money(s.Forecast)))
+	return h.Span(g.If(exceedsBudget(s), h.Class("bad")), g.Text(overview.Sum(s.Forecast)))
 }
 
 func budgetOf(s usage.Spending) g.Node {
 	if s.Budget == nil {
 		return quiet("none")
 	}
-	return g.Text(money(*s.Budget))
+	return g.Text(overview.Sum(*s.Budget))
 }
 
 // spentFigure shows what has been spent in this month.
@@ -107,14 +98,14 @@ func (v spendingView) spentFigure(s usage.Spending, hint string) g.Node {
 func (v spendingView) forecastFigure(s usage.Spending) g.Node {
 	hint := "for the whole month"
 	if s.Budget != nil {
-		hint = "of a budget of " + money(*s.Budget)
+		hint = "of a budget of " + overview.Sum(*s.Budget)
 	}
 	return g.If(!v.Start.IsZero(), figure("Forecast", forecastOf(s), hint))
 }
 
 func (v spendingView) wasteFigure() g.Node {
 	wasted := v.Total.Wasted()
-	return g.If(!v.Start.IsZero(), figure("Wasted", g.Text(money(wasted.Cost)), percentOf(wasted, v.Total.Total())+" of the spending"))
+	return g.If(!v.Start.IsZero(), figure("Wasted", g.Text(overview.Sum(wasted.Cost)), percentOf(wasted, v.Total.Total())+" of the spending"))
 }
 
 func (v spendingView) summary() element {
@@ -231,7 +222,7 @@ func (v spendingView) wasters() element {
 		table("", v.Wasters,
 			column[row]{"Workload", "name", name},
 			column[row]{"Main cause", "", func(r row) g.Node { return quiet(categoryTexts[mainWaste(r.Usage)]) }},
-			column[row]{"Wasted", "num", func(r row) g.Node { return g.Text(money(r.Usage.Wasted().Cost)) }},
+			column[row]{"Wasted", "num", func(r row) g.Node { return g.Text(overview.Sum(r.Usage.Wasted().Cost)) }},
 			column[row]{"Spent", "num wide", func(r row) g.Node { return spent(r.Usage) }}))
 }
 
@@ -246,7 +237,7 @@ func (v spendingView) categories() element {
 		table("", all,
 			column[category]{"Category", "", func(c category) g.Node { return g.Text(categoryTexts[c]) }},
 			column[category]{"GPU-hours", "num wide", func(c category) g.Node { return g.Text(overview.Thousands(parts[c].GPUHours())) }},
-			column[category]{"Cost", "num", func(c category) g.Node { return g.Text(money(parts[c].Cost)) }},
+			column[category]{"Cost", "num", func(c category) g.Node { return g.Text(overview.Sum(parts[c].Cost)) }},
 			column[category]{"Share", "num", func(c category) g.Node { return quiet(percentOf(parts[c], v.Total.Total())) }}),
 		para("after small quiet", g.Text("For other periods, or by namespace, run "), h.Code(g.Text("capmgr usage"))))
 }

@@ -183,7 +183,7 @@ func (v workloadsView) columns(f frame) []sortable {
 			duration("Waited", func(w listed) time.Duration { return w.waited }),
 			duration("Ran", func(w listed) time.Duration { return w.Runtime }),
 			sortable{textColumn("Ended", "nowrap", func(w listed) string { return f.clock(w.Since) }), "since", since},
-			sortable{textColumn("Cost", "num", func(w listed) string { return money(w.total) }), "cost",
+			sortable{textColumn("Cost", "num", func(w listed) string { return overview.Sum(w.total) }), "cost",
 				by(func(w listed) snapshot.Dollars { return -w.total })})
 	}
 	state := func(w listed) g.Node { return h.Span(h.Title(string(w.Reason)), statePill(w.workload)) }

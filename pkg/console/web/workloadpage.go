@@ -73,8 +73,8 @@ func (v workloadView) banner(f frame) element {
 			figure(choose(v.Running, "Ends", "Starts"), g.Text(f.clock(v.Expected)), "estimated")),
 		figure("GPUs", g.Text(gpus(v.GPUs)), choose(v.Running, "allocated", "needed to start")),
 		g.If(v.Hourly != 0, figure("Cost now", perHour(v.Hourly), "")),
-		g.If(v.Hourly != 0 || v.Cost != 0, figure("Cost so far", g.Text(overview.Hourly(v.Cost)), "in all runs")),
-		g.If(v.Lost > 0, figure("Lost in restarts", g.Text(overview.Hourly(v.Lost)), "")))
+		g.If(v.Hourly != 0 || v.Cost != 0, figure("Cost so far", g.Text(overview.Sum(v.Cost)), "in all runs")),
+		g.If(v.Lost > 0, figure("Lost in restarts", g.Text(overview.Sum(v.Lost)), "")))
 }
 
 func (v workloadView) answer() element {
