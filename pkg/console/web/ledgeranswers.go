@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // ledgerAnswers caches the results of queries to the latest ledger. Each query decodes stored days, which is too slow to repeat
@@ -17,6 +18,8 @@ type ledgerAnswers struct {
 	// byQueues is keyed by the names of the queues, joined with spaces.
 	byQueues map[string][]ledger.Point
 	ended    func() []ledger.Workload
+	// byNamespace covers the current month.
+	byNamespace func() []ledger.Row
 }
 
 // finishedPeriod is how long finished workloads are listed.
@@ -28,6 +31,10 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 		return
 	}
 	a.ledger, a.byQueues = l, map[string][]ledger.Point{}
+	a.byNamespace = sync.OnceValue(func() []ledger.Row {
+		start, _ := snapshot.MonthOf(l.AsOf)
+		return l.Rows(ledger.Query{From: start}, ledger.ByNamespace)
+	})
 	a.ended = sync.OnceValue(func() []ledger.Workload {
 		recent := l.Workloads(ledger.Query{From: l.AsOf.Add(-finishedPeriod)})
 		return slices.DeleteFunc(recent, func(w ledger.Workload) bool { return !w.Finished })
@@ -56,4 +63,12 @@ func (a *ledgerAnswers) finished(l *ledger.Ledger) []ledger.Workload {
 	defer a.mu.Unlock()
 	a.use(l)
 	return a.ended()
+}
+
+// namespaces returns what each namespace has spent in the current month, the most first. The caller must not modify the result.
+func (a *ledgerAnswers) namespaces(l *ledger.Ledger) []ledger.Row {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.use(l)
+	return a.byNamespace()
 }

@@ -46,6 +46,22 @@ func TestSpending(t *testing.T) {
 	}
 }
 
+func TestSpendingByNamespace(t *testing.T) {
+	in := incidents.Named("unused-gpus")
+	l := incidents.Ledger(in.Snapshot, ledger.Day)
+	for seesAll, namespaces := range map[bool]func(string) bool{true: nil, false: func(n string) bool { return n == "speech" }} {
+		s, url := start(t, in, namespaces)
+		s.Ledger = func() *ledger.Ledger { return l }
+		s.Record(in.Snapshot, in.Plan)
+		_, page := get(t, url+"/ui/spending/")
+		_, table, _ := strings.Cut(page, "Spending by namespace")
+		table, _, _ = strings.Cut(table, "</table>")
+		if !strings.Contains(table, "speech") || strings.Contains(table, "vision") != seesAll {
+			t.Errorf("a viewer who sees all namespaces: %t, gets %q", seesAll, textOf(table))
+		}
+	}
+}
+
 func TestSpendingFoldsLargeTrees(t *testing.T) {
 	in := incidents.Large()
 	in.Plan.Queue("llm-03").Budget = &plan.BudgetStatus{Allowed: 1}

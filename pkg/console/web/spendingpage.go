@@ -28,7 +28,8 @@ type spendingView struct {
 	// queues are the queues that the viewer may see, and seesAll is true if they may see the cost of all of them.
 	queues  []overview.Queue
 	seesAll bool
-	// showsAll is true if the viewer has asked for all queues of a large tree.
+	viewer  overview.Viewer
+	// showsAll is true if the viewer has asked for all rows of long tables.
 	showsAll bool
 }
 
@@ -42,7 +43,7 @@ func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Ove
 	}
 	return spendingView{
 		Month: s.reporter.Month(l, in, v), ledger: l, answers: &s.answers, snapshot: in.Snapshot,
-		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, showsAll: r.URL.Query().Has("all"),
+		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, viewer: v, showsAll: r.URL.Query().Has("all"),
 	}, nil
 }
 
@@ -59,6 +60,7 @@ func (v spendingView) parts(frame) []part {
 		{"spending-by-team", v.chartByTeam().half()},
 		{"spending-chart", v.chartOfWaste().half()},
 		{"spending-teams", v.teams(shown, g.If(len(shown) < len(v.Teams), moreLink("/ui/spending/?all", "Show all queues")), true)},
+		{"spending-namespaces", v.namespaces()},
 		{"spending-wasters", v.wasters().half()},
 		{"spending-categories", v.categories().half()},
 	}
@@ -239,5 +241,5 @@ func (v spendingView) categories() element {
 			column[category]{"GPU-hours", "num wide", func(c category) g.Node { return g.Text(overview.Thousands(parts[c].GPUHours())) }},
 			column[category]{"Cost", "num", func(c category) g.Node { return g.Text(overview.Sum(parts[c].Cost)) }},
 			column[category]{"Share", "num", func(c category) g.Node { return quiet(percentOf(parts[c], v.Total.Total())) }}),
-		para("after small quiet", g.Text("For other periods, or by namespace, run "), h.Code(g.Text("capmgr usage"))))
+		para("after small quiet", g.Text("For other periods, run "), h.Code(g.Text("capmgr usage"))))
 }
