@@ -51,6 +51,8 @@ type frame struct {
 	Path   string
 	Time   time.Time
 	Hidden overview.Hidden
+	// ObservesOnly is true if Spending is the only page.
+	ObservesOnly bool
 	// Playground is nil in a real cluster.
 	Playground *Playground
 	Page       view
@@ -120,17 +122,19 @@ func (f frame) header(version string) g.Node {
 	tab := func(name, path string, current bool) g.Node {
 		return h.A(h.Href("/ui/"+path), g.If(current, h.Aria("current", "page")), g.Text(name))
 	}
+	spending := tab("Spending", "spending/", strings.HasPrefix(f.Path, "spending/"))
 	return h.Header(h.Class("top"),
 		h.A(h.Class("product"), h.Href("/ui/"), h.Img(h.Src("/ui/assets/icon.svg"), h.Alt("")), g.Text("capmgr"),
 			g.If(f.Cluster != "", span("cluster", g.Text(f.Cluster)))),
-		h.Nav(h.Aria("label", "Pages"),
+		h.Nav(h.Aria("label", "Pages"), choose[g.Node](f.ObservesOnly, spending, g.Group{
 			tab("Overview", "", f.Path == ""),
 			tab("Workloads", "workloads/", strings.HasPrefix(f.Path, "workloads/")),
 			tab("Queues", "queues/", strings.HasPrefix(f.Path, "queues/")),
-			tab("Spending", "spending/", strings.HasPrefix(f.Path, "spending/")),
-			g.If(!f.Hidden.Nodes, tab("Nodes", "nodes/", strings.HasPrefix(f.Path, "node")))),
-		h.Form(h.Class("find"), h.Role("search"), h.Action("/ui/workloads/"),
-			h.Input(h.Type("search"), h.Name("q"), h.Aria("label", "Find a workload, queue or node"), h.Placeholder("Search"))),
+			spending,
+			g.If(!f.Hidden.Nodes, tab("Nodes", "nodes/", strings.HasPrefix(f.Path, "node"))),
+		})),
+		g.If(!f.ObservesOnly, h.Form(h.Class("find"), h.Role("search"), h.Action("/ui/workloads/"),
+			h.Input(h.Type("search"), h.Name("q"), h.Aria("label", "Find a workload, queue or node"), h.Placeholder("Search")))),
 		h.A(h.Class("docs"), h.Href(documentation), h.Target("_blank"), h.Rel("noreferrer"), g.Text("Docs")),
 		f.live(version))
 }

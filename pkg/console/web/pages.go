@@ -45,6 +45,7 @@ func (s *Server) show(r *http.Request, p page) (f frame, err error) {
 		return f, err
 	}
 	f = frame{Cluster: last.input.Cluster, Time: last.input.Snapshot.Now, Hidden: last.overview.HiddenFrom(v), Playground: s.Playground}
+	f.ObservesOnly = s.ObservesOnly
 	f.Page, err = p(r, v, last.input, last.overview)
 	return f, err
 }

@@ -54,6 +54,8 @@ type Server struct {
 	reporter usage.Reporter
 	answers  ledgerAnswers
 
+	// ObservesOnly is true if the manager only keeps the ledger. The Spending page then has no links to other pages, which are not served.
+	ObservesOnly bool
 	// Playground is set only if the cluster is simulated.
 	Playground *Playground
 

@@ -3,11 +3,13 @@ package web_test
 import (
 	"net/http"
 	"net/http/httptest"
+	"regexp"
 	"strings"
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -59,6 +61,18 @@ func TestSpendingByNamespace(t *testing.T) {
 		if !strings.Contains(table, "speech") || strings.Contains(table, "vision") != seesAll {
 			t.Errorf("a viewer who sees all namespaces: %t, gets %q", seesAll, textOf(table))
 		}
+	}
+}
+
+func TestObserverLinksToNoOtherPage(t *testing.T) {
+	in := incidents.Healthy()
+	s, url := start(t, in, nil)
+	l := incidents.Ledger(in.Snapshot, ledger.Day)
+	s.Ledger, s.ObservesOnly = func() *ledger.Ledger { return l }, true
+	s.Record(&snapshot.Snapshot{Now: in.Now, Queues: in.Snapshot.Queues}, &plan.Plan{})
+	_, page := get(t, url+"/ui/spending/")
+	if link := regexp.MustCompile(`"/ui/(workloads|queues|nodes)/[^"]*"`).FindString(page); link != "" || !strings.Contains(page, "vision") {
+		t.Errorf("the page links to %s, or lacks the queue vision:\n%s", link, textOf(page))
 	}
 }
 

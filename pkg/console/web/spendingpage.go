@@ -31,6 +31,8 @@ type spendingView struct {
 	viewer  overview.Viewer
 	// showsAll is true if the viewer has asked for all rows of long tables.
 	showsAll bool
+	// observesOnly is true if queues have no pages to link to.
+	observesOnly bool
 }
 
 func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Overview) (spendingView, error) {
@@ -44,6 +46,7 @@ func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Ove
 	return spendingView{
 		Month: s.reporter.Month(l, in, v), ledger: l, answers: &s.answers, snapshot: in.Snapshot,
 		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, viewer: v, showsAll: r.URL.Query().Has("all"),
+		observesOnly: s.ObservesOnly,
 	}, nil
 }
 
@@ -111,7 +114,8 @@ func (v spendingView) wasteFigure() g.Node {
 }
 
 func (v spendingView) summary() element {
-	about := g.Group{h.H1(g.Text(v.title()))}
+	about := g.Group{h.H1(g.Text(v.title())), g.If(v.observesOnly,
+		para("quiet", g.Text("capmgr only observes this cluster. It reports what GPUs cost, but schedules and buys nothing.")))}
 	if v.Start.IsZero() {
 		return banner("Spending", append(about, para("quiet", g.Text("capmgr has not read its ledger yet."))))
 	}
@@ -165,6 +169,9 @@ func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) el
 	columns := []column[team]{
 		{"Queue", "name", func(t team) g.Node {
 			name := choose(t.HasPage, linkTo("queues", t.Queue), quiet(cmp.Or(t.Queue, "no queue")))
+			if v.observesOnly && t.Queue != "" {
+				name = g.Text(t.Queue)
+			}
 			return queueName(name, t.Depth, places[t.Queue])
 		}},
 		{"", "gauge wide", func(t team) g.Node { return spendingBar(t.Spending, scale, places[t.Queue]) }},

@@ -116,7 +116,7 @@ document.addEventListener('click', e => openNode(e.target.closest('.map .n')));
 // "/" goes to the search field.
 document.addEventListener('keydown', e => {
   const map = e.target.closest('.map');
-  if (e.key === '/' && !e.target.matches('input')) document.querySelector('input[type=search]').focus();
+  if (e.key === '/' && !e.target.matches('input')) document.querySelector('input[type=search]')?.focus();
   else if (map && step[e.key]) move(map, step[e.key]);
   else if (map && e.key === 'Enter') openNode(map.querySelector('.marked'));
   else return;
