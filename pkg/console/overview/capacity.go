@@ -158,14 +158,14 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 	p := finding{
 		Class:   KeepsWaiting,
 		Cause:   message.Format("No nodes of %s can be launched: %s", g.Name, explain.Backoff(g, b)),
-		Help:    message.Plain("Fix the permission or launch template that the CapacityRequest names"),
+		Help:    message.Plain("Read the error in the CapacityRequest, and correct the permission or the launch template"),
 		Command: kubectl(list, "describe", "capacityrequests"),
 	}
 	switch b.Cause {
 	case snapshot.Throttled, scaling.SpotInterrupted:
 		p.Class, p.Help, p.Command = ResolvesItself, message.Text{}, nil
 	case snapshot.NodeGroupFull:
-		p.Help = message.Plain("Raise what the CapacityRequest names as used up")
+		p.Help = message.Plain("Read in the CapacityRequest which limit of the cloud was reached, and raise that limit")
 	}
 	return p
 }

@@ -131,14 +131,14 @@ func (f *finder) unusableNodes(reason string, set *nodeSet, waiting int) finding
 		Class: Wastes,
 		Since: set.since,
 		Cause: nodesText(set.nodes),
-		Help:  message.Plain("Check which of the system pods on the node does not run"),
+		Help:  message.Plain("Check which of the system pods on the node is not running"),
 		Command: kubectlOnNode(names[0], ListPods(""), "get", "pods", "-A", "-o", "wide",
 			"--field-selector", "spec.nodeName="+names[0]),
 	}
 	switch first := set.nodes[0]; {
 	case first.StartupTaint != "":
 		p.Cause = message.Format("%s %s the start-up taint %s", p.Cause, verb(len(names), "keeps", "keep"), first.StartupTaint)
-		p.Help = message.Plain("Check why the program that removes the taint does not run")
+		p.Help = message.Plain("Check why the program that removes the taint is not running")
 	case f.Snapshot.Node(first.Name) == nil:
 		p.Cause = message.Format("%s of %s %s not joined the cluster",
 			plan.Count(len(names), "new instance"), set.nodes[0].Group, verb(len(names), "has", "have"))

@@ -240,7 +240,7 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 		Command: explainCommand(g),
 	}
 	if g.Kind == "RayJob" {
-		p.Help = message.Sentences(p.Help, message.Plain("With shutdownAfterJobFinishes, KubeRay frees the GPUs by itself"))
+		p.Help = message.Sentences(p.Help, message.Plain("If future jobs set shutdownAfterJobFinishes, KubeRay frees their GPUs automatically"))
 	}
 	if !g.NonPreemptible {
 		p.Action = message.Plain("capmgr evicts it as soon as another workload needs the GPUs")

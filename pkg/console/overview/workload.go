@@ -117,7 +117,7 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	case w.Running:
 		return message.Format("It has been running since %s", Clock(w.Since, now))
 	case !status.ETA.IsZero():
-		return message.Sentences(message.Format("At about %s", Clock(status.ETA, now)), next)
+		return message.Sentences(message.Format("It is expected to start at %s", Clock(status.ETA, now)), next)
 	case !next.IsZero():
 		return next
 	}

@@ -105,7 +105,7 @@ func (f frame) problem(p overview.Problem) g.Node {
 		h.Div(h.Title("Since "+f.clock(p.Since)), pill(toneOf(p), overview.Since(p.Since, f.Time))),
 		h.Div(h.P(h.B(linked(p.Cause))),
 			g.If(len(p.Effect) > 0, para("quiet", linked(p.Effect), g.Text("."))),
-			g.If(len(p.Action) > 0, para("quiet", g.Text("Next step: "), linked(p.Action), g.Text(".")))),
+			g.If(len(p.Action) > 0, para("quiet", linked(p.Action), g.Text(".")))),
 		h.Div(g.If(len(p.Help) > 0, h.P(linked(p.Help), g.Text("."))), command(p.Command.String())))
 }
 
