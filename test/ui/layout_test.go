@@ -36,7 +36,7 @@ func (p tab) checkScreens(t *testing.T, name, url string) {
 		if collisions := evaluate[[]string](t, p, findCollisions); len(collisions) > 0 {
 			t.Errorf("on a %s, %d labels of %s collide, such as %q", kind, len(collisions), name, collisions[:min(5, len(collisions))])
 		}
-		p.picture(t, name+"-"+kind, "main")
+		p.picture(t, name+"-"+kind, "body")
 	}
 }
 

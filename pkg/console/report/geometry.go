@@ -36,7 +36,7 @@ func (v view) Parts(r *replay.Result) []Part {
 		{Class: "running", Name: "running", Hours: u.Running},
 		{Class: "evicted", Name: "lost by evictions", Hours: u.Evicted},
 		{Class: "incomplete", Name: "incomplete gangs", Hours: u.Incomplete},
-		{Class: "fragments", Name: "fragments", Hours: u.Fragments},
+		{Class: "fragments", Name: "free GPUs on used nodes", Hours: u.Fragments},
 		{Class: "idle", Name: "idle nodes", Hours: u.Idle},
 		{Class: "booting", Name: "booting", Hours: u.Booting},
 	}
@@ -90,7 +90,7 @@ type Day struct {
 }
 
 // Fits reports whether the label fits before the right edge of the chart.
-func (d Day) Fits() bool { return d.X < width-50 }
+func (d Day) Fits() bool { return d.X < width*0.85 }
 
 // Days returns the marks of the time axis.
 func (v view) Days() (days []Day) {
@@ -98,8 +98,14 @@ func (v view) Days() (days []Day) {
 	for _, s := range v.Systems {
 		hours = max(hours, len(s.Hours))
 	}
-	for h := 0; h < hours; h += 24 {
-		days = append(days, Day{fmt.Sprintf("day %d", h/24+1), float64(h) / float64(hours) * width})
+	const maxMarks = 6 // More labels would collide on a phone.
+	unit, name := 24, func(h int) string { return fmt.Sprintf("day %d", h/24+1) }
+	if hours <= 2*unit {
+		unit, name = 1, func(h int) string { return fmt.Sprintf("%d h", h) }
+	}
+	step := unit * (1 + (hours-1)/(unit*maxMarks))
+	for h := 0; h < hours; h += step {
+		days = append(days, Day{name(h), float64(h) / float64(hours) * width})
 	}
 	return days
 }

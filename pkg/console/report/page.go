@@ -42,20 +42,17 @@ func (v view) document() g.Node {
 	if v.Caveat() != "" {
 		title = "Some jobs never finished"
 	}
-	headline := "capmgr runs " + overview.Thousands(v.GPUHours) + " GPU-hours for " + dollars(v.Systems[0].Dollars)
-	for _, s := range v.Systems[1:] {
-		headline += ", " + s.Name + " for " + dollars(s.Dollars)
-	}
+	headline := "With capmgr, these jobs cost " + dollars(v.Systems[0].Dollars) + " and wait " + Duration(v.Systems[0].MeanWait) + " on average"
 	return h.Doctype(h.HTML(h.Lang("en"),
 		h.Meta(h.Charset("utf-8")),
 		h.Meta(h.Name("viewport"), h.Content("width=device-width")),
 		h.TitleEl(g.Text(title+" - capmgr simulate")),
 		h.StyleEl(g.Raw(style)),
 		h.H1(g.Text(cmp.Or(v.Caveat(), headline))),
-		h.P(g.Textf("The lower bound is %s: all jobs on the node group that is cheapest per GPU, without any waste. %s",
-			dollars(v.LowerBound), Surcharge(v.Comparison))),
-		h.P(h.Class("quiet"),
-			g.Textf("%s jobs of %s on the node groups of %s. %s", overview.Thousands(v.Jobs), v.Trace, v.Config, v.Setting)),
+		h.P(g.Textf("The jobs need %s GPU-hours. On the cheapest GPUs and without any waste, they would cost %s. %s",
+			overview.Thousands(v.GPUHours), dollars(v.LowerBound), Surcharge(v.Comparison))),
+		h.P(h.Class("quiet"), g.Textf("The simulation ran the %s jobs of %s on the node groups in %s. %s",
+			overview.Thousands(v.Jobs), v.Trace, v.Config, v.Setting)),
 		h.H2(g.Text("Cost and waits")), v.table(),
 		h.H2(g.Text("What became of the GPU time")), v.bars(),
 		h.H2(g.Text("GPUs over time")), v.timelines(),
@@ -70,16 +67,17 @@ func (v view) table() g.Node {
 			g.Map(v.Systems, func(s system) g.Node { return h.Td(g.Text(value(s))) }))
 	}
 	rows := g.Group{
-		g.If(v.Caveat() == "", row("", "Dollars", func(s system) string { return dollars(s.Dollars) })),
+		g.If(v.Caveat() == "", row("", "Cost", func(s system) string { return dollars(s.Dollars) })),
 		row("", "GPU-hours paid for", func(s system) string { return overview.Thousands(s.GPUHours.Total()) }),
-		row("part", "of them wasted", func(s system) string { return overview.Thousands(s.GPUHours.Wasted()) }),
+		row("part", "wasted", func(s system) string { return overview.Thousands(s.GPUHours.Wasted()) }),
 		row("", "Jobs evicted", func(s system) string { return strconv.Itoa(s.Evictions) }),
+		row("", "Jobs interrupted", func(s system) string { return strconv.Itoa(s.Interruptions) }),
 		row("", "Jobs that never finished", func(s system) string { return strconv.Itoa(s.Unfinished) }),
 		row("", "Mean wait", func(s system) string { return Duration(s.MeanWait) }),
 		row("part", "pending", func(s system) string { return Duration(s.MeanPending) }),
 		row("part", "doing work that was lost", func(s system) string { return Duration(s.MeanLostWork) }),
 		row("", "Mean wait, weighted by GPUs", func(s system) string { return Duration(s.MeanWaitPerGPU) }),
-		row("quiet", "Wait: the median, and what 9 in 10 wait at most", func(system) string { return "" }),
+		row("quiet", "Wait (median, 90th percentile)", func(system) string { return "" }),
 	}
 	for k, w := range v.Systems[0].Waits {
 		rows = append(rows, row("part", fmt.Sprintf("%s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s system) string {
@@ -100,6 +98,12 @@ func picture(viewBox, label string, shapes ...g.Node) g.Node {
 	return svg.El("svg", svg.Attrs{"viewBox": viewBox, "role": "img", "aria-label": label}, shapes...)
 }
 
+// strip returns a picture that is as wide as the page. Only its shapes are stretched, so that its labels stay legible on a phone.
+func strip(height int, label string, shapes, labels g.Node) g.Node {
+	return svg.El("svg", svg.Attrs{"class": "strip", "height": height, "role": "img", "aria-label": label},
+		svg.El("svg", svg.Attrs{"viewBox": fmt.Sprintf("0 0 %.0f %d", width, height), "preserveAspectRatio": "none"}, shapes), labels)
+}
+
 func (v view) bars() g.Node {
 	out := g.Group{h.P(h.Class("legend"),
 		g.Map(v.Parts(v.Systems[0]), func(p Part) g.Node { return key(p.Class, p.Name) }))}
@@ -111,24 +115,25 @@ func (v view) bars() g.Node {
 			box := svg.Attrs{"class": p.Class, "x": p.X, "width": p.Width, "height": 24}
 			shapes = append(shapes, svg.El("rect", box, svg.El("title", nil, g.Text(text))))
 		}
-		out = append(out, h.H3(g.Text(s.Name)), picture("0 0 900 24", label, shapes))
+		out = append(out, h.H3(g.Text(s.Name)), strip(24, label, shapes, nil))
 	}
 	return out
 }
 
 func (v view) timelines() g.Node {
 	days := g.Map(v.Days(), func(d Day) g.Node {
-		return g.Group{svg.El("path", svg.Attrs{"class": "axis", "d": fmt.Sprintf("M%.1f,0V126", d.X)}),
-			g.If(d.Fits(), svg.Text(d.Name, svg.Attrs{"x": d.X, "y": 124, "dx": 4}))}
+		x := svg.Percent(100 * d.X / width)
+		return g.Group{svg.El("line", svg.Attrs{"class": "axis", "x1": x, "x2": x, "y2": "100%"}),
+			g.If(d.Fits(), svg.Text(d.Name, svg.Attrs{"x": x, "y": 124, "dx": 4}))}
 	})
-	out := g.Group{h.P(h.Class("legend"), key("running", "running"), key("wasted", "paid for and not used"),
-		h.Span(h.Class("quiet"), g.Textf("The scale ends at %s GPUs.", overview.Thousands(v.MostGPUs()))))}
+	out := g.Group{h.P(h.Class("legend"), key("running", "running"), key("wasted", "paid for but not used"),
+		h.Span(h.Class("quiet"), g.Textf("The top of each chart is %s GPUs.", overview.Thousands(v.MostGPUs()))))}
 	for _, s := range v.Systems {
 		areas := g.Map(v.Hours(s), func(a Area) g.Node {
 			return svg.El("path", svg.Attrs{"class": a.Class, "d": a.Path})
 		})
 		out = append(out, h.H3(g.Text(s.Name)),
-			picture("0 0 900 126", "GPUs that run jobs and GPUs that are not used, by hour", areas, days))
+			strip(126, "GPUs that run jobs and GPUs that are not used, by hour", areas, days))
 	}
 	return out
 }
@@ -137,15 +142,15 @@ func (v view) announcements() g.Node {
 	a := v.Announcements
 	switch {
 	case a.Jobs == 0 && a.Unknown > 0:
-		return h.P(g.Textf("%s jobs waited, and none could be told when it would start.", overview.Thousands(a.Unknown)))
+		return h.P(g.Textf("%s jobs waited, but capmgr could not predict when any of them would start.", overview.Thousands(a.Unknown)))
 	case a.Jobs == 0:
 		return h.P(g.Text("No job waited."))
 	}
 	return g.Group{
-		h.P(g.Textf("%s jobs that waited were told when they would start: %.0f %% of them waited as long as "+
-			"announced, give or take 20 %%, and %.0f %% between half and twice as long.",
+		h.P(g.Textf("capmgr announced a start time to %s waiting jobs. For %.0f%% of them, the actual wait was within 20%% of the "+
+			"announced one. For %.0f%%, it was between half and twice as long, which is the gray band in the chart.",
 			overview.Thousands(a.Jobs), a.Within20*100, a.WithinTwice*100),
-			g.If(a.Unknown > 0, g.Textf(" For %s others, it was not known.", overview.Thousands(a.Unknown)))),
+			g.If(a.Unknown > 0, g.Textf(" For %s other jobs, the start time was not known.", overview.Thousands(a.Unknown)))),
 		picture("-50 -10 390 370", fmt.Sprintf("Announced and actual waits of %d jobs", a.Jobs), h.Class("plot"),
 			svg.El("clipPath", svg.Attrs{"id": "plot"}, svg.El("path", svg.Attrs{"d": "M0,0H320V320H0Z"})),
 			svg.El("path", svg.Attrs{
@@ -162,8 +167,8 @@ func (v view) announcements() g.Node {
 			g.Map(v.Dots(), func(d Dot) g.Node {
 				return svg.El("circle", svg.Attrs{"class": "dot", "cx": d.X, "cy": d.Y, "r": 2.5})
 			}),
-			svg.Text("announced", svg.Attrs{"x": 160, "y": 354, "text-anchor": "middle"}),
-			svg.Text("actual", svg.Attrs{"transform": "translate(-42,160) rotate(-90)", "text-anchor": "middle"})),
+			svg.Text("announced wait", svg.Attrs{"x": 160, "y": 354, "text-anchor": "middle"}),
+			svg.Text("actual wait", svg.Attrs{"transform": "translate(-42,160) rotate(-90)", "text-anchor": "middle"})),
 	}
 }
 
