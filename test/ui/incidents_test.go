@@ -18,6 +18,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/web"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -71,7 +72,17 @@ func TestScreens(t *testing.T) {
 	l := incidents.Ledger(in.Snapshot, 4*ledger.Day)
 	s.Ledger = func() *ledger.Ledger { return l }
 	_, small := serveCluster(t, incidents.Healthy())
+	observer, observed := serveCluster(t, incidents.Healthy())
+	observedLedger := incidents.Ledger(incidents.Healthy().Snapshot, 4*ledger.Day)
+	observer.Ledger, observer.ObservesOnly = func() *ledger.Ledger { return observedLedger }, true
+	observer.Record(&snapshot.Snapshot{Now: incidents.Now}, &plan.Plan{})
+	damaged, damagedURL := serveCluster(t, incidents.Healthy())
+	damagedLedger := incidents.Ledger(incidents.Healthy().Snapshot, 4*ledger.Day)
+	damagedLedger.Damage = []ledger.Damage{{Object: "capmgr-ledger-day-3"}}
+	damaged.Ledger = func() *ledger.Ledger { return damagedLedger }
+	damaged.Record(incidents.Healthy().Snapshot, incidents.Healthy().Plan)
 	pages := map[string]string{
+		"observer": observed + "spending/", "damaged-ledger": damagedURL,
 		"healthy": small, "overview": url, "queue": url + "queues/llm", "leaf-queue": url + "queues/llm-01",
 		"node": url + "nodes/ip-10-1-0-4", "node-group": url + "node-groups/g5-xlarge-a",
 		"queues": url + "queues/", "nodes": url + "nodes/",
