@@ -128,6 +128,13 @@ func linked(text message.Spans) g.Node {
 	})
 }
 
+// sentence is like linked, but ends the text with a period. It adds none after a question, or after a command that follows a colon.
+func sentence(text message.Spans) g.Node {
+	s := text.String()
+	isOpen := s != "" && !strings.HasSuffix(s, "?") && !strings.Contains(s, ": kubectl ")
+	return g.Group{linked(text), g.If(isOpen, g.Text("."))}
+}
+
 // words renders a text so that lines do not break at the hyphens in names.
 func words(text string) g.Node {
 	const longest = 32 // A longer word would not fit on a phone screen.

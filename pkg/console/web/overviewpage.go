@@ -72,7 +72,7 @@ func (v overviewView) health() element {
 	}
 	about := g.Group{
 		h.H1(h.Class("light "+light+"-light"), g.Map(v.Headline, func(p message.Span) g.Node { return words(p.Text) })),
-		g.If(len(v.Detail) > 0, para("quiet", linked(v.Detail))),
+		g.If(len(v.Detail) > 0, para("quiet", sentence(v.Detail))),
 	}
 	m, month, waiting := v.Money, v.spending, len(v.Waiting)+v.MoreWaiting
 	idle := choose(m.IdleNodes > 0, cost(m.IdleHourly)+" for "+plan.Count(m.IdleNodes, "idle node"), "no idle nodes")
@@ -104,9 +104,9 @@ func (f frame) problem(p overview.Problem) g.Node {
 	return h.Li(
 		h.Div(h.Title("Since "+f.clock(p.Since)), pill(toneOf(p), overview.Since(p.Since, f.Time))),
 		h.Div(h.P(h.B(linked(p.Cause))),
-			g.If(len(p.Effect) > 0, para("quiet", linked(p.Effect), g.Text("."))),
-			g.If(len(p.Action) > 0, para("quiet", linked(p.Action), g.Text(".")))),
-		h.Div(g.If(len(p.Help) > 0, h.P(linked(p.Help), g.Text("."))), command(p.Command.String())))
+			g.If(len(p.Effect) > 0, para("quiet", sentence(p.Effect))),
+			g.If(len(p.Action) > 0, para("quiet", sentence(p.Action)))),
+		h.Div(g.If(len(p.Help) > 0, h.P(sentence(p.Help))), command(p.Command.String())))
 }
 
 func (v overviewView) waiting(f frame) element {
@@ -118,7 +118,7 @@ func (v overviewView) waiting(f frame) element {
 	return section("h-waiting", len(v.Waiting) > 0, heading("h-waiting", "Waiting workloads", moreLink("/ui/workloads/", all)),
 		table("stack", v.Waiting, of(nameColumn), of(queueColumn(placesOf(v.Queues), "")), of(gpusColumn),
 			of(f.ageColumn("Waiting for", "")), of(f.expectedColumn("Starts", "")),
-			column[row]{"Why", "long quiet", func(w row) g.Node { return linked(w.Why) }}))
+			column[row]{"Why", "long quiet", func(w row) g.Node { return sentence(w.Why) }}))
 }
 
 type activityView []overview.Event

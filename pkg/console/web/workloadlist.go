@@ -189,7 +189,7 @@ func (v workloadsView) columns(f frame) []sortable {
 	state := func(w listed) g.Node { return h.Span(h.Title(string(w.Reason)), statePill(w.workload)) }
 	return append(all,
 		sortable{column[listed]{"State", "", state}, "state", by(func(w listed) string { return stateOf(w.workload) })},
-		sortable{of(f.ageColumn("For", "wide")), "since", since},
+		sortable{of(f.ageColumn("Time in state", "wide")), "since", since},
 		sortable{of(f.expectedColumn("Starts or ends", "wide")), "expected",
 			by(func(w listed) int64 { return choose(w.Expected.IsZero(), math.MaxInt64, w.Expected.Unix()) })},
 		sortable{of(costColumn), "cost", by(func(w listed) snapshot.Dollars { return -w.Hourly })},

@@ -67,8 +67,11 @@ func (v workloadView) banner(f frame) element {
 		h.H1(g.Text(v.Object.Name), statePill(v.Workload)),
 		para("quiet", g.Text(v.Object.Kind+" in namespace "+v.Object.Namespace), g.If(v.Queue != "", g.Group{g.Text(", queue "), queue})),
 	}
-	return banner("State and cost", about,
-		figure(stateOf(v.Workload)+" for", g.Text(f.lasting(v.Since)), "since "+f.clock(v.Since)),
+	age := figure(stateOf(v.Workload)+" for", g.Text(f.lasting(v.Since)), "since "+f.clock(v.Since))
+	if v.Reason == plan.Finished {
+		age = figure("Finished", withUnit(f.lasting(v.Since), " ago"), f.clock(v.Since))
+	}
+	return banner("State and cost", about, age,
 		g.If(!v.Expected.IsZero() && v.Reason != plan.Finished,
 			figure(choose(v.Running, "Ends", "Starts"), g.Text(f.clock(v.Expected)), "estimated")),
 		figure("GPUs", g.Text(gpus(v.GPUs)), choose(v.Running, "allocated", "needed to start")),
@@ -79,7 +82,7 @@ func (v workloadView) banner(f frame) element {
 
 func (v workloadView) answer() element {
 	line := func(name string, text message.Spans) g.Node {
-		return g.If(len(text) > 0, g.Group{h.Dt(g.Text(name)), h.Dd(linked(text), g.Text("."))})
+		return g.If(len(text) > 0, g.Group{h.Dt(g.Text(name)), h.Dd(sentence(text))})
 	}
 	return section("h-status", true, heading("h-status", "Status", h.Code(h.Class("quiet"), g.Text(string(v.Reason)))),
 		h.Dl(h.Class("answer"), line(choose(v.Running, "Now", "Why it waits"), v.Why),
@@ -99,7 +102,7 @@ func (v workloadView) changes(f frame) element {
 
 // change shows one suggestion. If it evicts another workload, the command is folded away, so that nobody copies it by mistake.
 func (f frame) change(c overview.Change) g.Node {
-	starts := choose(c.Start.After(f.Time.Add(time.Minute)), "Starts at about "+f.clock(c.Start), "Starts at once")
+	starts := choose(c.Start.After(f.Time.Add(time.Minute)), "It starts at about "+f.clock(c.Start), "It starts at once")
 	how := command(c.Setting)
 	switch {
 	case !c.Where.IsZero():
