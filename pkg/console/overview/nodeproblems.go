@@ -235,7 +235,7 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 		Class: Wastes,
 		Cause: message.Format("%s cannot be drained", message.Node(n.Name).Capitalized()),
 		Effect: message.Private(blocked.Namespace,
-			message.Format("%s, for pod %s", explain.EvictionBlocked(blocked), blocked.Name).Capitalized()),
+			message.Format("Pod %s cannot be evicted, because %s", blocked.Name, explain.EvictionBlocked(blocked))),
 		Help:   message.Plain("Ask the users of the pod to run one more replica for a while, or to allow a disruption"),
 		Action: message.Plain("capmgr waits for its pods"),
 		Since:  cordonedSince(n),

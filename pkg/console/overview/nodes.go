@@ -190,7 +190,7 @@ func nodeOf(
 	case !n.Usable:
 		out.State, out.note = NodeUnusable, message.Plain(n.UnusableReason)
 		if len(users) > 0 {
-			out.note = out.note.And("runs %s", message.List(users...))
+			out.note = message.Format("%s, and runs %s", out.note, message.List(users...))
 		}
 	case !n.IdleSince.IsZero():
 		out.State, out.note = NodeIdle, message.Format("idle since %s", Clock(n.IdleSince, in.Snapshot.Now))

@@ -268,7 +268,7 @@ func (f *finder) costSince(hourly snapshot.Dollars, since time.Time) message.Tex
 		return message.Format("It costs %s/h", Hourly(hourly))
 	}
 	total := costOf(hourly, max(0, f.Snapshot.Now.Sub(since)))
-	return message.Format("It costs %s/h, and has cost %s since then", Hourly(hourly), Sum(total))
+	return message.Format("It costs %s/h, and has wasted %s so far", Hourly(hourly), Sum(total))
 }
 
 // checkUnusedGPUs finds workloads that hold GPUs and do not use them, as capmgr-agent reports. It skips the Ray clusters

@@ -115,7 +115,7 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	case w.Running && !w.Expected.IsZero():
 		return message.Format("It is expected to end at %s", Clock(w.Expected, now))
 	case w.Running:
-		return message.Format("It has been running since %s", Clock(w.Since, now))
+		return message.Plain("capmgr does not know when it will end")
 	case !status.ETA.IsZero():
 		return message.Sentences(message.Format("It is expected to start at %s", Clock(status.ETA, now)), next)
 	case !next.IsZero():

@@ -94,7 +94,7 @@ func TestOnlyRealTerminationsAreAnnounced(t *testing.T) {
 func TestFinishedWorkloadShowsItsCost(t *testing.T) {
 	o := overview.Of(incidents.Named("finished-job"))
 	// The workload has filled two g5.12xlarge for the two hours since it failed.
-	if want := "It costs $11.34/h, and has cost $22.69 since then"; len(o.Problems) != 1 || o.Problems[0].Effect.String() != want {
+	if want := "It costs $11.34/h, and has wasted $22.69 so far"; len(o.Problems) != 1 || o.Problems[0].Effect.String() != want {
 		t.Errorf("got problems %+v, want one with the effect %q", o.Problems, want)
 	}
 }

@@ -36,7 +36,7 @@ func (v groupView) header(f frame) g.Node {
 				span("note bad", h.Title(v.Refusal), g.Text("launches refused until "+f.clock(v.RefusedUntil)))),
 			some(v.Unusable, "broken", "unusable"),
 			some(v.Coming, "coming", "booting until about "+f.clock(v.ComingBy)),
-			some(v.Idle, "idle", strings.TrimSpace("idle "+cost(v.IdleHourly)))))
+			some(v.Idle, "idle", strings.TrimSuffix("idle, "+cost(v.IdleHourly), ", "))))
 }
 
 // nodeLines lists nodes, each with a few words.

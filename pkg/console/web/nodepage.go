@@ -146,5 +146,7 @@ func (v nodesView) card(f frame) element {
 				plan.Count(len(group.Cells), "node"), cmp.Or(group.Name, "no group"))
 			return div("group", group.header(f),
 				div("map", h.Role("group"), h.TabIndex("0"), h.Aria("label", label), g.Map(group.Cells, cell.onMap)))
-		}))
+		}),
+		g.If(v.nodes > fewNodes, para("after small quiet",
+			g.Text("Each cell is a GPU, in the color of its top-level queue. A letter is the initial of the queue whose nodes follow."))))
 }
