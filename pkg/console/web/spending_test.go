@@ -76,6 +76,17 @@ func TestObserverLinksToNoOtherPage(t *testing.T) {
 	}
 }
 
+func TestObserverChartsLabelsWithoutQueues(t *testing.T) {
+	in := incidents.Healthy()
+	s, url := start(t, in, nil)
+	l := incidents.Ledger(in.Snapshot, ledger.Day)
+	s.Ledger, s.ObservesOnly = func() *ledger.Ledger { return l }, true
+	s.Record(&snapshot.Snapshot{Now: in.Now}, &plan.Plan{})
+	if _, page := get(t, url+"/ui/spending/"); !strings.Contains(page, "\nvision: $") {
+		t.Errorf("no bar has a part for vision:\n%s", textOf(page))
+	}
+}
+
 func TestSpendingFoldsLargeTrees(t *testing.T) {
 	in := incidents.Large()
 	in.Plan.Queue("llm-03").Budget = &plan.BudgetStatus{Allowed: 1}

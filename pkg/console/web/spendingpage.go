@@ -43,11 +43,20 @@ func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Ove
 	if err != nil {
 		return spendingView{}, err
 	}
-	return spendingView{
+	month := spendingView{
 		Month: s.reporter.Month(l, in, v), ledger: l, answers: &s.answers, snapshot: in.Snapshot,
 		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, viewer: v, showsAll: r.URL.Query().Has("all"),
 		observesOnly: s.ObservesOnly,
-	}, nil
+	}
+	if s.ObservesOnly { // A label is enough to name a team here, and each team should get its color.
+		month.queues = slices.Clone(month.queues)
+		for _, t := range month.Teams {
+			if t.Queue != "" && in.Snapshot.Queue(t.Queue) == nil {
+				month.queues = append(month.queues, overview.Queue{Name: t.Queue})
+			}
+		}
+	}
+	return month, nil
 }
 
 func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
