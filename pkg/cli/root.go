@@ -91,8 +91,16 @@ func oneLine(err error) string {
 	return printable(text)
 }
 
-// SilenceLibraries discards the logs of libraries. Call it before goroutines use klog.
-var SilenceLibraries = sync.OnceFunc(func() {
-	log.SetLogger(logr.Discard())
-	klog.SetLogger(logr.Discard())
-})
+var libraryLogger sync.Once
+
+// SetLibraryLogger sends the logs of libraries to a logger. Only the first call in a process has an effect, because klog's
+// logger must not change once goroutines use it.
+func SetLibraryLogger(logger logr.Logger) {
+	libraryLogger.Do(func() {
+		log.SetLogger(logger)
+		klog.SetLogger(logger.WithName("kubernetes").V(2)) // Libraries are verbose even at level 0.
+	})
+}
+
+// SilenceLibraries discards the logs of libraries, unless they already have a logger.
+func SilenceLibraries() { SetLibraryLogger(logr.Discard()) }

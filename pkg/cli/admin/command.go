@@ -6,8 +6,6 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/go-logr/zapr"
 	"github.com/spf13/cobra"
-	"k8s.io/klog/v2"
-	ctrl "sigs.k8s.io/controller-runtime"
 	"sigs.k8s.io/controller-runtime/pkg/log/zap"
 
 	uberzap "go.uber.org/zap"
@@ -45,8 +43,7 @@ const errorsOnly = -int(zapcore.ErrorLevel)
 // setLogger sends capmgr's logs and the logs of its libraries to standard error, in the same format.
 func setLogger(verbosity int, options ...zap.Opts) logr.Logger {
 	log := newLogger(verbosity, append(options, zap.WriteTo(terminal.Stderr))...)
-	ctrl.SetLogger(log)
-	klog.SetLogger(log.WithName("kubernetes").V(2)) // Libraries are verbose even at level 0.
+	cli.SetLibraryLogger(log)
 	return log
 }
 

@@ -15,6 +15,7 @@ func TestMain(m *testing.M) {
 		cli.Main(NewCommand())
 		return
 	}
+	cli.SilenceLibraries() // Otherwise the first command would set the logger while earlier tests may still log.
 	os.Exit(m.Run())
 }
 
