@@ -227,7 +227,7 @@ func (d *decision) holdForRelocated() {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false
 			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
-				return // The error is reported when the gang itself is scheduled.
+				break // The error is reported when the gang itself is scheduled.
 			}
 		}
 	}
