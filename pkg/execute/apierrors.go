@@ -41,11 +41,21 @@ func (s staleError) Error() string { return string(s) }
 
 func stalef(format string, args ...any) error { return staleError(fmt.Sprintf(format, args...)) }
 
-// isStale reports whether an error means that an object has changed since it was read or since the plan was made. Invalid is
-// included because the API server returns it when a test in a JSON patch fails.
+// isStale reports whether an error means that an object has changed since it was read or since the plan was made.
 func isStale(err error) bool {
 	var s staleError
-	return errors.As(err, &s) || apierrors.IsInvalid(err) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
+	return errors.As(err, &s) || isFailedTest(err) || apierrors.IsConflict(err) || apierrors.IsNotFound(err)
+}
+
+// isFailedTest reports whether a test in a JSON patch has failed. The API server answers Invalid in that case, as it does when
+// validation or an admission policy refuses the change, but only these refusals list causes.
+func isFailedTest(err error) bool {
+	var status apierrors.APIStatus
+	if !apierrors.IsInvalid(err) || !errors.As(err, &status) {
+		return false
+	}
+	details := status.Status().Details
+	return details == nil || len(details.Causes) == 0
 }
 
 // messageOf returns the API server's message as one short line that fits into the status of a workload.

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/util/retry"
@@ -170,8 +169,8 @@ func suspendedByRay(u *unstructured.Unstructured) bool {
 func (s *suspender) setServedSuspended(
 	ctx context.Context, cluster snapshot.ObjectRef, suspended bool, mode string,
 ) error {
-	// The patch fails with Invalid if the operator has changed the field first.
-	return retry.OnError(retry.DefaultRetry, apierrors.IsInvalid, func() error {
+	// The patch fails if the operator has changed the field first.
+	return retry.OnError(retry.DefaultRetry, isFailedTest, func() error {
 		u, err := s.ray.read(ctx, cluster)
 		if err != nil || marks.IsSuspended(u) == suspended {
 			return err
