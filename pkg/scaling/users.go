@@ -61,7 +61,8 @@ func (u *limitUsers) concerns(queue string) bool {
 }
 
 // addNodes attributes all nodes to their users. A requested node counts for the gang that requested it, and any other node counts for the
-// gangs that run on it. An idle node counts for no gang.
+// gangs that run on it. An idle node counts for no gang. As in addUnused, it does not count for a queue if it is reserved, or if
+// pods of other schedulers have taken it.
 func (u *limitUsers) addNodes() {
 	requested, idle := map[string]bool{}, map[string]bool{} // The keys are instance IDs.
 	for _, b := range u.snapshot.CapacityRequests {
@@ -88,14 +89,14 @@ func (u *limitUsers) addNodes() {
 		switch n, g := all.node, u.snapshot.NodeGroup(all.node.Group); {
 		case g == nil, requested[n.InstanceID]:
 		case len(all.gangs) == 0:
-			idle[n.InstanceID] = true
+			idle[n.InstanceID] = !all.unmanaged || u.limit.Queue == ""
 		default:
 			u.addPods(all.gangs, chargedAs(g, n.InstanceID))
 		}
 	}
 	for _, g := range u.snapshot.NodeGroups {
 		for _, i := range g.Instances {
-			unused := !requested[i.ID] && (i.Node == "" || idle[i.ID])
+			unused := !requested[i.ID] && (i.Node == "" || idle[i.ID]) && (!i.Reserved || u.limit.Queue == "")
 			if unused && i.State != snapshot.InstanceTerminating && u.concerns(i.Queue) {
 				u.add(nil, chargedAs(g, i.ID), 1)
 			}

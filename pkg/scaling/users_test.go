@@ -57,3 +57,25 @@ func TestUsers(t *testing.T) {
 		}
 	}
 }
+
+// A queue is not charged for a node that it has bought if pods of another scheduler have taken it, or if it is reserved and empty.
+func TestUsersOfNodesThatAQueueIsNotChargedFor(t *testing.T) {
+	f := newFixture()
+	g5 := f.group("g5", 0, 5)
+	f.node(g5).Pods = []*snapshot.Pod{{Request: oneGPU}}
+	f.node(g5)
+	f.node(g5)
+	g5.Instances[1].Reserved = true
+	for k := range g5.Instances {
+		g5.Instances[k].Queue = "a"
+	}
+	limits := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
+	for limit, want := range map[scaling.ExceededLimit]int64{
+		{Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "a"}: 1,
+		{Kind: scaling.MaxNodesOfCluster, Group: g5}:           3,
+	} {
+		if diff := cmp.Diff([]scaling.User{{Used: want}}, limits.Users(&limit)); diff != "" {
+			t.Errorf("queue %q (-want +got):\n%s", limit.Queue, diff)
+		}
+	}
+}
