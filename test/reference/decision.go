@@ -109,6 +109,9 @@ func (d *decision) nodeOf(p *pod) *node {
 
 // checkNecessary reports a violation if all gangs in the plan would get their capacity even without this eviction.
 func (d *decision) checkNecessary(e eviction) {
+	if d.stopsAnyway(e) {
+		return
+	}
 	q := d.everythingHeld()
 	q.staying = append(q.staying, e.pods...)
 	for _, other := range d.evictions {
@@ -119,6 +122,14 @@ func (d *decision) checkNecessary(e eviction) {
 	if p, ok := d.place(q); ok {
 		d.violated(LeastHarm, "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
 	}
+}
+
+// stopsAnyway reports whether other evictions take a gang below its minimum, so that the pods of this one could not stay either.
+func (d *decision) stopsAnyway(e eviction) bool {
+	others := without(d.leaving, e.pods)
+	return slices.ContainsFunc(e.gang.roles, func(r *role) bool {
+		return len(without(r.running, others)) < min(r.minimum, len(r.running))
+	})
 }
 
 // checkEnough reports a violation if the beneficiary of an eviction still cannot start, or if pods that are evicted in order to move do not
