@@ -107,7 +107,7 @@ func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 // wasMoved reports whether pods of a gang were evicted because they fit elsewhere, and have not started there yet.
 func (d *decision) wasMoved(g *gang) bool {
 	return slices.ContainsFunc(d.world.Decided().Relocations, func(r *snapshot.Relocation) bool {
-		return strings.HasPrefix(r.Pods[0].Name, g.name)
+		return r.Pods[0].Name == g.name || strings.HasPrefix(r.Pods[0].Name, g.name+"-")
 	})
 }
 
