@@ -248,3 +248,25 @@ func TestMonthAndHours(t *testing.T) {
 		}
 	}
 }
+
+// Dividing all machines takes longer than a scheduling cycle, so only a change that affects their shares may cause it.
+func TestOnlySomeChangesOfQueuesDivideAllMachines(t *testing.T) {
+	c := newCluster(t)
+	c.addNode("a")
+	s := c.snapshot()
+	s.Queues = []*snapshot.Queue{{Name: "team"}}
+	c.Observe(s, nil)
+	for _, test := range []struct {
+		queue snapshot.Queue
+		want  int
+	}{
+		{snapshot.Queue{Name: "team", Priority: 7}, 0},
+		{snapshot.Queue{Name: "team", Priority: 7, Namespaces: []string{"ml"}}, 1},
+	} {
+		s = new(*s)
+		s.Queues = []*snapshot.Queue{&test.queue}
+		if changed := c.fleet.update(s); len(changed) != test.want {
+			t.Errorf("queue %+v: got %d machines to divide, want %d", test.queue, len(changed), test.want)
+		}
+	}
+}

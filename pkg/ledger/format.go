@@ -2,14 +2,16 @@ package ledger
 
 import (
 	"bytes"
-	"compress/gzip"
 	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 	"time"
+
+	"github.com/klauspost/compress/gzip"
 )
 
 // The ledger is a fixed set of objects, so that its size has a limit and a role can name all of them. The head has the
@@ -70,7 +72,7 @@ type document struct {
 }
 
 // encode returns the stored form of a document. It gives up details until the result fits: first workloads, and then also accounts.
-func (doc document) encode(compression int) []byte {
+func (doc document) encode() []byte {
 	const roundsWithAllAccounts = 3
 	days := doc.Days
 	doc.Version, doc.Days = formatVersion, make([]*day, len(days))
@@ -78,18 +80,34 @@ func (doc document) encode(compression int) []byte {
 		for k, d := range days {
 			doc.Days[k] = d.reduced(maxWorkloads>>round, maxAccounts>>max(0, round-roundsWithAllAccounts))
 		}
-		text, _ := json.Marshal(doc) //nolint:errchkjson // Only a time beyond the year 9999 could fail.
-		if len(text) > maxJSONBytes {
-			continue
-		}
-		var data bytes.Buffer
-		w, _ := gzip.NewWriterLevel(&data, compression) // The level is a constant of gzip.
-		_, _ = w.Write(text)                            // A buffer accepts everything.
-		_ = w.Close()
-		if data.Len() <= maxObjectBytes {
-			return bytes.Clone(data.Bytes())
+		if data := doc.compressed(); data != nil && len(data) <= maxObjectBytes {
+			return data
 		}
 	}
+}
+
+// workspace has the buffers for writing a document. They take megabytes, so they are reused.
+type workspace struct {
+	encoder
+	// compressor is not from the standard library, whose gzip is several times slower.
+	compressor *gzip.Writer
+}
+
+var workspaces = sync.Pool{New: func() any { return &workspace{compressor: gzip.NewWriter(nil)} }}
+
+// compressed returns nil if the JSON of the document is too large.
+func (doc document) compressed() []byte {
+	w, _ := workspaces.Get().(*workspace)
+	defer workspaces.Put(w)
+	w.text = w.text[:0]
+	if w.document(&doc); len(w.text) > maxJSONBytes {
+		return nil
+	}
+	var data bytes.Buffer
+	w.compressor.Reset(&data)
+	_, _ = w.compressor.Write(w.text) // A buffer accepts everything.
+	_ = w.compressor.Close()
+	return bytes.Clone(data.Bytes())
 }
 
 func decode(data []byte) (doc document, err error) {

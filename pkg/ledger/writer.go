@@ -3,7 +3,6 @@ package ledger
 import (
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -150,7 +149,7 @@ func (w *Writer) Save(ctx context.Context, l *Ledger) error {
 		}
 	}
 	head := document{Since: l.Since, AsOf: l.AsOf, Rate: l.rate, Days: []*day{&l.today}}
-	if err := w.write(ctx, headName, head.encode(gzip.BestSpeed)); err != nil {
+	if err := w.write(ctx, headName, head.encode()); err != nil {
 		return err
 	}
 	for _, name := range ObjectNames() {
