@@ -52,6 +52,7 @@ type Explainer struct {
 	borrowers       [snapshot.NumDimensions][]*queue.Queue
 	borrowerTexts   map[borrowerKey]message.Text
 	limitUsers      map[limitKey][]scaling.User
+	limitTexts      map[scaling.ExceededLimit]message.Text
 	obstacleTexts   obstacleTexts
 	terminating     []*gang.Info // These gangs have terminating pods.
 	nodesTexts      map[nodesKey]message.Text
@@ -67,9 +68,10 @@ func New(d Decision) *Explainer {
 		places:        map[string][]*gang.Info{},
 		borrowerTexts: map[borrowerKey]message.Text{},
 		limitUsers:    map[limitKey][]scaling.User{},
+		limitTexts:    map[scaling.ExceededLimit]message.Text{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]message.Text{},
-		resultTexts:   map[*facts.Outcome]*resultTexts{},
+		resultTexts:   make(map[*facts.Outcome]*resultTexts, len(d.Outcomes)),
 	}
 }
 

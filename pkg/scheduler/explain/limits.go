@@ -79,7 +79,12 @@ func (x *Explainer) exceededLimitText(r *facts.Result) message.Text {
 	if r.Item == nil {
 		return purchaseLimitText(l, message.Text{})
 	}
-	return purchaseLimitText(l, x.purchaseUsersText(l))
+	text, isKnown := x.limitTexts[*l]
+	if !isKnown { // In a full cluster, the first gangs of all queues wait for the same limit.
+		text = purchaseLimitText(l, x.purchaseUsersText(l))
+		x.limitTexts[*l] = text
+	}
+	return text
 }
 
 // purchaseLimitText says how many nodes are needed, which limit on purchases is in the way, and who uses it.

@@ -148,6 +148,7 @@ func (x *Explainer) placeOf(g *gang.Info) int {
 	places, known := x.places[g.Queue]
 	if !known {
 		var o *facts.Outcome
+		places = make([]*gang.Info, 0, maxPlaces)
 		for _, waiting := range x.Queues.Waiting(g.Queue) {
 			// A gang that was not tried is equal to the one before it, and waits for the same reason.
 			if o = cmp.Or(x.Outcomes[waiting.Gang], o); o == nil || !o.Result.Holds && o.Result.WaitsForCapacity() {
@@ -189,7 +190,7 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	estimated := x.addEstimate(o, g, place, s)
 	switch {
 	case place > 1:
-		addNext(s, x.Phrases.place(o.Queue, place))
+		s.NextAction = x.Phrases.withPlace(o.Queue, place, s.NextAction)
 	case o.Reservation != nil && o.Result.Reason != plan.WaitingForQuota:
 		x.addReservation(o, s)
 	case estimated:
