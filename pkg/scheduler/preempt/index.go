@@ -18,6 +18,9 @@ type Index struct {
 	byNode  victimLists
 	added   []*Victim // These victims are not in byQueue and byNode until Sort is called.
 
+	// priorities counts the victims of each queue by their priority.
+	priorities map[string]map[int64]int
+
 	finished []*Victim // These victims have finished and still hold GPUs. They are sorted.
 
 	// Evicted is the number of pods that the decision evicts, and OfGang is that number for each gang.
@@ -55,10 +58,15 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 		x.ByGang = map[snapshot.GangID][]*Victim{}
 		x.byQueue.of = map[string][]*Victim{}
 		x.byNode.of = map[string][]*Victim{}
+		x.priorities = map[string]map[int64]int{}
+	}
+	if x.priorities[g.Queue] == nil {
+		x.priorities[g.Queue] = map[int64]int{}
 	}
 	x.ByGang[g.ID] = victims
 	for _, v := range victims {
 		v.cost.queuePriority = queuePriority
+		x.priorities[g.Queue][v.cost.priority]++
 	}
 	x.added = append(x.added, victims...)
 }
@@ -107,10 +115,16 @@ func (x *Index) Remove(g *gang.Info) {
 		if v.wastesGPUs() {
 			x.finished = slices.DeleteFunc(x.finished, func(o *Victim) bool { return o == v })
 		}
+		if x.priorities[g.Queue][v.cost.priority]--; x.priorities[g.Queue][v.cost.priority] == 0 {
+			delete(x.priorities[g.Queue], v.cost.priority)
+		}
 		x.byQueue.remove(g.Queue, v)
 		for _, node := range v.nodes {
 			x.byNode.remove(node, v)
 		}
+	}
+	if len(x.priorities[g.Queue]) == 0 {
+		delete(x.priorities, g.Queue)
 	}
 	delete(x.ByGang, g.ID)
 }
