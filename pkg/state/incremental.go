@@ -22,6 +22,8 @@ type lastSnapshot struct {
 	copied     map[string]bool
 	// byInstance maps each instance to the name of its node. It is nil if it has to be rebuilt.
 	byInstance map[string]string
+	// linked has the instances of each node group with the nodes that byInstance gave them. It is nil after byInstance has changed.
+	linked map[string][]snapshot.Instance
 	// arrivedNodes has the nodes that stand in for the hidden instances of each launch.
 	arrivedNodes map[launchKey][]string
 }
@@ -134,17 +136,25 @@ func (l *lastSnapshot) GroupOf(node string) string {
 // linkInstances sets the node of each instance.
 func (l *lastSnapshot) linkInstances(snap *snapshot.Snapshot) {
 	if l.byInstance == nil {
-		l.byInstance = make(map[string]string, len(l.nodes))
+		l.byInstance, l.linked = make(map[string]string, len(l.nodes)), nil
 		for _, n := range l.nodes {
 			l.byInstance[n.InstanceID] = n.Name
 		}
 		delete(l.byInstance, "")
 	}
+	linked := make(map[string][]snapshot.Instance, len(snap.NodeGroups))
 	for _, g := range snap.NodeGroups {
+		before := l.linked[g.Name]
 		for k := range g.Instances {
-			g.Instances[k].Node = l.byInstance[g.Instances[k].ID]
+			if i := &g.Instances[k]; k < len(before) && before[k].ID == i.ID { // This is much faster than a lookup.
+				i.Node = before[k].Node
+			} else {
+				i.Node = l.byInstance[i.ID]
+			}
 		}
+		linked[g.Name] = g.Instances
 	}
+	l.linked = linked
 }
 
 // moveInstance updates byInstance for a node whose instance has changed. An empty ID means that the node has no instance.
@@ -154,6 +164,6 @@ func (l *lastSnapshot) moveInstance(node, before, after string) {
 	case before != "" || l.byInstance[after] != "": // Other nodes may have the same instance.
 		l.byInstance = nil
 	default:
-		l.byInstance[after] = node
+		l.byInstance[after], l.linked = node, nil
 	}
 }

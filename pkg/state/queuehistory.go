@@ -20,7 +20,8 @@ type queueHistory struct {
 // addTo adds two things to a snapshot: when the queues of running gangs went missing, and when each queue last had a pod started.
 func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) {
 	isOrphan := func(g *snapshot.Gang) bool { return lacksQueue(snap, g) }
-	if len(h.missingSince) > 0 || !slices.Equal(h.seen, snap.Queues) || slices.ContainsFunc(changed, isOrphan) {
+	haveSameName := func(a, b *snapshot.Queue) bool { return a == b || a.Name == b.Name }
+	if len(h.missingSince) > 0 || !slices.EqualFunc(h.seen, snap.Queues, haveSameName) || slices.ContainsFunc(changed, isOrphan) {
 		h.missingSince, h.seen = h.missingQueues(snap), snap.Queues
 	}
 	starts := map[string]time.Time{}
