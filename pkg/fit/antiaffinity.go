@@ -75,12 +75,12 @@ func (x *antiAffinityIndex) updateNodes(nodes []*snapshot.Node) {
 			remove(x.nodes[k])
 			k++
 		}
-		same := k < len(x.nodes) && x.nodes[k] == n
+		if k < len(x.nodes) && x.nodes[k] == n { // An unchanged node is not read, because it is rarely in the processor's cache.
+			k++
+			continue
+		}
 		if k < len(x.nodes) && x.nodes[k].Name == n.Name {
 			k++
-		}
-		if same {
-			continue
 		}
 		if old := x.byName[n.Name]; old == nil || !equalNodes(old, n) {
 			remove(n)
