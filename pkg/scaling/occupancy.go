@@ -51,6 +51,14 @@ func (o *Occupancy) Forget(g *snapshot.Gang) {
 // call.
 func (o *Occupancy) of(s *snapshot.Snapshot) []occupants {
 	known := o.nodes
+	if len(known) == len(s.Nodes) { // Usually no node has come or gone, so the entries can stay where they are.
+		for k, n := range s.Nodes {
+			if known[k].node != n {
+				known[k] = occupantsOf(s, n)
+			}
+		}
+		return known
+	}
 	o.nodes = make([]occupants, len(s.Nodes))
 	for k, n := range s.Nodes {
 		for len(known) > 0 && known[0].node != n && known[0].node.Name <= n.Name {
