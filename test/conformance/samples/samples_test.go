@@ -241,15 +241,15 @@ func (c *cluster) explain(t *testing.T, samples []*sample, documented string) {
 
 var (
 	explanation = regexp.MustCompile(`(?m)^  ([A-Z]\w+) +(.*)$`)
-	nextStep    = regexp.MustCompile(`(?m)^  Next step +(.*)$`)
-	nextClause  = regexp.MustCompile(`;\n +`)
+	nextStep    = regexp.MustCompile(`(?m)^  What you can do +(.*)$`)
+	nextClause  = regexp.MustCompile(`([;.])\n {3,}`)
 	// generated matches the suffix of a name that KubeRay or the API server has generated.
 	generated = regexp.MustCompile(`-[bcdfghjklmnpqrstvwxz2456789]{5}\b`)
 )
 
 // parse reads the output of `capmgr explain`.
 func parse(out string) (o outcome) {
-	out = nextClause.ReplaceAllString(out, "; ")
+	out = nextClause.ReplaceAllString(out, "$1 ")
 	if m := explanation.FindStringSubmatch(out); m != nil {
 		o.reason, o.text = plan.Reason(m[1]), m[2]
 	}
