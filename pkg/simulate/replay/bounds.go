@@ -15,7 +15,7 @@ func (r *Replay) GPUPrice() float64 {
 		if g == nil || g.Shape.GPUs == 0 {
 			continue
 		}
-		if price := hourlyPrice(g, config) / float64(g.Shape.GPUs); cheapest == 0 || price < cheapest {
+		if price := r.hourlyPrice(g, config) / float64(g.Shape.GPUs); cheapest == 0 || price < cheapest {
 			cheapest = price
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/utils/ptr"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/simulate"
@@ -40,18 +42,19 @@ func (r *Replay) pools() (pools []*pool) {
 		g := groups[config.Name]
 		slots := int(min(g.Shape.GPUs, g.Shape.MilliCPU/milliCPUPerGPU, g.Shape.Memory/(memoryMiBPerGPU<<20), g.Shape.Pods))
 		if slots > 0 {
-			pools = append(pools, &pool{Group: g, config: config, price: hourlyPrice(g, config), slots: slots})
+			pools = append(pools, &pool{Group: g, config: config, price: r.hourlyPrice(g, config), slots: slots})
 		}
 	}
 	slices.SortStableFunc(pools, func(x, y *pool) int { return cmp.Compare(x.pricePerSlot(), y.pricePerSlot()) })
 	return pools
 }
 
-func hourlyPrice(g *simulate.Group, config *v1alpha1.NodeGroup) float64 {
+// hourlyPrice returns the price of a node as capmgr counts it, so that all systems get the same discount.
+func (r *Replay) hourlyPrice(g *simulate.Group, config *v1alpha1.NodeGroup) float64 {
 	if config.HourlyPrice != nil {
 		return float64(config.HourlyPrice.Micros()) / 1e6
 	}
-	return g.PricePerHour
+	return g.PricePerHour * ptr.Deref(r.Config.Pricing.DiscountFactor, 1)
 }
 
 func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
