@@ -31,7 +31,7 @@ done
 (($(wc -w <<<"$workers") == 4)) || fail "4 workers should be bound, but these nodes have one: $workers"
 pass "its workers run on nodes that capmgr launched: $nodes"
 
-section 'Launch nodes for a gang'
+section 'Watch capmgr buy and release nodes'
 section 'Ask why a workload waits'
 pass 'capmgr terminates the nodes of a RayCluster and launches others, and explains why another one waits'
 
@@ -52,16 +52,16 @@ processes() { docker exec capmgr-control-plane pgrep --count --full 'sleep 3600'
 section 'Share a GPU'
 pass 'two pods share a GPU, and a third one has half of another'
 
-section 'Run processes'
+section 'Run a Job as a gang'
 gpus=$(kubectl logs --selector job-name=batch | grep --only-matching 'GPU-[A-Z0-9-]*' | sort --unique)
 (($(wc -l <<<"$gpus") == 4 && $(processes) == 2)) || fail "2 pods with 2 GPUs each run $(processes) processes, and have these GPUs: $gpus"
 pass 'two pods run on the real node, and each has two fake GPUs'
 
-section 'Preempt them'
+section 'Preempt the Job'
 (($(processes) == 1)) || fail "$(processes) processes run, and not only that of the pod with the higher priority"
 pass 'a pod with a higher priority has their GPUs, and their processes have ended'
 
-section 'Break a GPU'
+section 'Simulate a GPU failure'
 pass 'the kubelet no longer offers a GPU that is unhealthy'
 
 kubectl delete --filename deploy/kind/batch.yaml --filename deploy/kind/urgent.yaml --filename deploy/kind/raycluster.yaml \
