@@ -68,7 +68,7 @@ func Run(ctx context.Context, log logr.Logger, file *v1alpha1.Config, rc *rest.C
 	if err != nil {
 		return err
 	}
-	config = withListPrices(config)
+	config = WithListPrices(config)
 	options, pages := metricsOptions(o, rc), newUIServer(o, rc, config)
 	var lease *execute.LeaderLease
 	if o.LeaderElect {

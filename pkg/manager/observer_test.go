@@ -57,7 +57,7 @@ var observedSince = time.Date(2026, 3, 10, 8, 0, 0, 0, time.UTC)
 func TestObserverReportsWhatTheIdlePolicyWouldSave(t *testing.T) {
 	file := &v1alpha1.Config{DefaultQueue: "default"}
 	v1alpha1.SetDefaults(file)
-	config := withListPrices(observerConfig(file))
+	config := WithListPrices(observerConfig(file))
 	cache, accountant := idleRayCluster(t, config), ledger.NewAccountant(&ledger.Ledger{}, config.Pricing.Nodes)
 	for passed := time.Duration(0); passed <= 110*time.Minute; passed += time.Minute {
 		now := observedSince.Add(passed)

@@ -11,11 +11,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
-// withListPrices returns a configuration that also prices nodes outside the node groups, using the discounted list price of
+// WithListPrices returns a configuration that also prices nodes outside the node groups, using the discounted list price of
 // their instance type. The first price that matches a node applies, so configured prices take precedence.
 //
 // The result must not be stored, because earlier releases refuse a configuration with prices.
-func withListPrices(config *v1alpha1.Config) *v1alpha1.Config {
+func WithListPrices(config *v1alpha1.Config) *v1alpha1.Config {
 	config = new(*config)
 	pricing := &config.Pricing
 	pricing.Nodes = slices.Clone(pricing.Nodes)

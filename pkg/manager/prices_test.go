@@ -27,7 +27,7 @@ func TestListPrices(t *testing.T) {
 		"an unknown type has no price":           {"workstation", "on-demand", 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			cache := state.New(withListPrices(file))
+			cache := state.New(WithListPrices(file))
 			labels := map[string]string{corev1.LabelInstanceTypeStable: test.instanceType, "market": test.market}
 			cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n", Labels: labels}}, false)
 			cache.Advance(time.Now())

@@ -144,14 +144,14 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 		if err != nil {
 			return nil, nil, err
 		}
-		return s, withListPrices(s.Config), nil
+		return s, manager.WithListPrices(s.Config), nil
 	}
 	s, err := loadSnapshot(o.snapshot)
 	if err != nil {
 		return nil, nil, err
 	}
 	if o.config == "" {
-		return s, withListPrices(s.Config), nil
+		return s, manager.WithListPrices(s.Config), nil
 	}
 	loaded, err := config.Load(o.config)
 	if err == nil {
@@ -160,7 +160,7 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 	if err != nil {
 		return nil, nil, err
 	}
-	return s, withListPrices(loaded), nil
+	return s, manager.WithListPrices(loaded), nil
 }
 
 func printPlanJSON(out io.Writer, p *plan.Plan) error {
