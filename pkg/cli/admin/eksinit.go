@@ -269,7 +269,7 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 		fields  v1alpha1.Config
 	}{
 		{"For workloads without a queue label.", v1alpha1.Config{DefaultQueue: c.DefaultQueue}},
-		{"Sets scheduler and queue of the pods that KubeRay creates.", v1alpha1.Config{Webhook: c.Webhook}},
+		{"The webhook sets the scheduler and the queue of the pods that KubeRay creates.", v1alpha1.Config{Webhook: c.Webhook}},
 		{"The IAM policies require the cluster name in the tag capmgr.io/cluster.", v1alpha1.Config{AWS: c.AWS}},
 		{"The nodes that run now, and a quarter of those that each node group can add. The cost is rounded up.\n" +
 			"# With the maximum number of nodes in all node groups, it would be " + perHour(all) + ".",

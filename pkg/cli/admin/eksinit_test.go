@@ -92,7 +92,7 @@ apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 # For workloads without a queue label.
 defaultQueue: default
-# Sets scheduler and queue of the pods that KubeRay creates.
+# The webhook sets the scheduler and the queue of the pods that KubeRay creates.
 webhook: {}
 # The IAM policies require the cluster name in the tag capmgr.io/cluster.
 aws: {region: us-east-1, clusterName: ray-prod}

@@ -148,7 +148,7 @@ apiVersion: %s
 kind: %s
 # For workloads without a queue label.
 defaultQueue: default
-# Sets scheduler and queue of the pods that KubeRay creates.
+# The webhook sets the scheduler and the queue of the pods that KubeRay creates.
 webhook: {}
 # Enough for %d GPUs of the cheapest instance type. Raise both limits when everything works.
 limits: {maxHourlyCost: "%.2f"}

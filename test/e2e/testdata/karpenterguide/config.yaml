@@ -3,7 +3,7 @@ apiVersion: config.capmgr.io/v1alpha1
 kind: CapacityManagerConfiguration
 # For workloads without a queue label.
 defaultQueue: default
-# Sets scheduler and queue of the pods that KubeRay creates.
+# The webhook sets the scheduler and the queue of the pods that KubeRay creates.
 webhook: {}
 # Enough for 4 GPUs of the cheapest instance type. Raise both limits when everything works.
 limits: {maxHourlyCost: "5.00"}
