@@ -20,7 +20,8 @@ import (
 
 // These commands install missing CustomResourceDefinitions.
 const (
-	applyCRDs          = "kubectl apply --server-side -f deploy/chart/crds --force-conflicts"
+	// applyCRD needs the name of a file. Applying the whole folder would replace the Queue of a KAI Scheduler that runs beside capmgr.
+	applyCRD           = "kubectl apply --server-side --force-conflicts -f deploy/chart/crds/"
 	applyKubeRayCRDs   = `kubectl apply --server-side -k "github.com/ray-project/kuberay/ray-operator/config/crd?ref=v1.8.0"`
 	applyAutoscalerCRD = "kubectl apply --server-side -f " +
 		"https://raw.githubusercontent.com/kubernetes/autoscaler/cluster-autoscaler-1.33.0/" +
@@ -38,9 +39,9 @@ type customResource struct {
 func (d *Doctor) checkCustomResources(ctx context.Context) ([]Finding, error) {
 	status := []string{"status", "conditions"}
 	required := []customResource{
-		{"queues.scheduling.run.ai", queuev2.GroupVersion.Version, nil, applyCRDs},
-		{"capacityrequests.capmgr.io", v1alpha1.GroupVersion.Version, nil, applyCRDs},
-		{"gpunodes.capmgr.io", v1alpha1.GroupVersion.Version, nil, applyCRDs},
+		{"queues.scheduling.run.ai", queuev2.GroupVersion.Version, nil, applyCRD + "scheduling.run.ai_queues.yaml"},
+		{"capacityrequests.capmgr.io", v1alpha1.GroupVersion.Version, nil, applyCRD + "capmgr.io_capacityrequests.yaml"},
+		{"gpunodes.capmgr.io", v1alpha1.GroupVersion.Version, nil, applyCRD + "capmgr.io_gpunodes.yaml"},
 		{"rayclusters.ray.io", "v1", [][]string{status, {"spec", "managedBy"}}, applyKubeRayCRDs},
 		{"rayjobs.ray.io", "v1", [][]string{{"spec", "suspend"}}, applyKubeRayCRDs},
 		{"rayservices.ray.io", "v1", [][]string{status}, applyKubeRayCRDs},

@@ -42,7 +42,7 @@ func TestMistakesInQueues(t *testing.T) {
 
 func TestReportSaysWhereFilesAre(t *testing.T) {
 	for remedy, want := range map[string]bool{
-		applyCRDs: true,
+		applyCRD: true,
 		"See https://github.com/capmgr/capmgr/blob/main/deploy/eks/README.md": false,
 		"kubectl -n capmgr-system logs deploy/capmgr":                         false,
 	} {
