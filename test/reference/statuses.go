@@ -73,15 +73,36 @@ func (j *Judge) CheckStatuses(p *plan.Plan) error {
 		if status == nil {
 			continue
 		}
-		text := status.Paragraph().String()
-		for k := range phrases {
-			for _, words := range phrases[k].pattern.FindAllStringSubmatch(text, -1) {
-				phrases[k].wasSeen.Store(true)
-				phrases[k].check(statement{d, g, status, &phrases[k], words})
-			}
+		for _, m := range j.phrasesIn(status.Paragraph().String()) {
+			m.phrase.check(statement{d, g, status, m.phrase, m.words})
 		}
 	}
 	return nil
+}
+
+// match is an occurrence of a phrase in a text.
+type match struct {
+	phrase *phrase
+	words  []string
+}
+
+// phrasesIn remembers its results, because statuses repeat themselves and the patterns are slow.
+func (j *Judge) phrasesIn(text string) []match {
+	matches, isKnown := j.matches[text]
+	if isKnown {
+		return matches
+	}
+	for k := range phrases {
+		for _, words := range phrases[k].pattern.FindAllStringSubmatch(text, -1) {
+			phrases[k].wasSeen.Store(true)
+			matches = append(matches, match{&phrases[k], words})
+		}
+	}
+	if j.matches == nil {
+		j.matches = map[string][]match{}
+	}
+	j.matches[text] = matches
+	return matches
 }
 
 // number returns a submatch as a number. The suffix m stands for thousandths.
