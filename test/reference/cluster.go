@@ -98,6 +98,8 @@ type cluster struct {
 	gangs   []*gang
 	// terminating is what is still used by pods that are terminating, or whose workloads have been deleted.
 	terminating amount
+	// terminatingPods has the terminating pods that are on a node. They are not among the running ones.
+	terminatingPods []*pod
 
 	// roleFinders has an entry for the UID of each workload.
 	roleFinders map[types.UID]roleFinder
@@ -229,6 +231,9 @@ func (c *cluster) readPods() {
 		p := c.newPod(object)
 		if object.DeletionTimestamp != nil || isHolder {
 			c.terminating = c.terminating.plus(p.needs)
+			if p.node = c.node(object.Spec.NodeName); p.node != nil {
+				c.terminatingPods = append(c.terminatingPods, p)
+			}
 			continue
 		}
 		p.role, p.node = c.roleOf(object), c.node(object.Spec.NodeName)

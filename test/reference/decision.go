@@ -238,7 +238,7 @@ func (d *decision) checkBinds() {
 			continue
 		}
 		q := d.everythingHeld()
-		q.staying = d.running
+		q.staying = slices.Concat(d.running, d.terminatingPods) // A gang need not wait for them.
 		q.allows = func(p *pod, n *node) bool {
 			if d.nodeOf(p) != a.node || p.role.gang != a.pod.role.gang {
 				return cmp.Or(d.nodeOf(p), n) == n && !n.booting
