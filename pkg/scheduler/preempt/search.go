@@ -144,20 +144,28 @@ func (s *search) evictForLimits() bool {
 		if exceeded == nil {
 			return true
 		}
-		var victim *Victim
-		for range s.rounds {
-			victim = s.cheapest(exceeded.Resource.Only(s.Request), func(v *Victim) bool {
-				return !exceeded.Quota && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
-			})
-			if victim != nil {
-				break
-			}
-		}
+		victim := s.victimFor(exceeded)
 		if victim == nil {
 			return false
 		}
 		s.evict(victim)
 	}
+}
+
+// victimFor returns the cheapest victim that frees some of an exceeded limit, or nil if there is none. A queue that is above its share of
+// the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
+func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
+	helps := func(v *Victim) bool {
+		return !exceeded.Quota && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
+	}
+	for range s.rounds {
+		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
+			if victim := s.cheapest(contested, helps); victim != nil {
+				return victim
+			}
+		}
+	}
+	return nil
 }
 
 // rounds yields once with the victims restricted to teams above their quota. It yields a second time, for all teams, if the restriction
