@@ -75,6 +75,11 @@ func (w *queueStatusWriter) requeueAfter() time.Duration {
 	return 0
 }
 
+// QueueStatus returns the status that the manager writes for a queue, apart from the GPUs that come from ResourceClaims.
+func QueueStatus(old queuev2.QueueStatus, r plan.QueueStatus, now time.Time) queuev2.QueueStatus {
+	return queueStatus(old, r, state.ClaimedGPUs{}, now)
+}
+
 // queueStatus converts what a plan says about a queue into the status of the Queue object. A condition whose status has not
 // changed keeps its transition time.
 func queueStatus(

@@ -9,12 +9,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
@@ -92,22 +91,21 @@ func explainSnapshot(
 	return p.Statuses(statuses, requests)
 }
 
-// explainQueue prints a queue of a snapshot, with its usage taken from a plan.
+// explainQueue prints a queue of a snapshot, with the status that the manager would write after a plan.
 func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, name string) error {
 	queues := map[string]*queuev2.Queue{}
 	for _, q := range s.Queues() {
 		queues[q.Name] = q.DeepCopy()
 	}
-	gpus := func(r snapshot.Resources) corev1.ResourceList {
-		return corev1.ResourceList{v1alpha1.GPUResource: *resource.NewMilliQuantity(r.MilliGPU, resource.DecimalSI)}
+	if queues[name] == nil {
+		return fmt.Errorf("queue %s does not exist", name)
 	}
 	for _, status := range next.Queues {
-		if q := queues[name]; q != nil && status.Name == name {
-			q.Status.Allocated, q.Status.Requested = gpus(status.Allocated), gpus(status.Requested)
-			return p.Queue(name, queues, s.Config)
+		if q := queues[status.Name]; q != nil {
+			q.Status = execute.QueueStatus(q.Status, status, s.Time)
 		}
 	}
-	return fmt.Errorf("queue %s does not exist", name)
+	return p.Queue(name, queues, s.Config)
 }
 
 // gangOf returns the gang that a pod or TrainJob belongs to. Any other workload is returned unchanged. The argument and the

@@ -260,6 +260,14 @@ func TestStatusNamesAllLimitsToRaise(t *testing.T) {
 	prints(t, "status --playground", "spec.resources.gpu.limit", "maxGPUs", "capmgr.io/scaling")
 }
 
+func TestPlaygroundWarnsAboutBudgets(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.pass(time.Hour)
+	p.edit("queues.yaml", `"9000"`, `"5"`)
+	p.pass(time.Minute)
+	prints(t, "explain --playground queue/research", "has spent its monthly budget")
+}
+
 func TestPlaygroundRunsExampleManifests(t *testing.T) {
 	p := startPlayground(t, playgroundOptions{})
 	if err := os.CopyFS(p.dir, os.DirFS("../../../examples")); err != nil {
