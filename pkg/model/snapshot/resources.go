@@ -242,10 +242,19 @@ func FormatMilli(milli int64) string {
 type Dollars int64
 
 // String prints the amount in dollars and cents, as in "$4.02". It adds a third digit if the amount has fractions of a cent, as instance
-// prices do: "$1.006".
+// prices do: "$1.006". Whole amounts from $100 upward, such as most budgets, have no cents: "$1,400".
 func (d Dollars) String() string {
-	if d%10_000 == 0 {
-		return fmt.Sprintf("$%.2f", float64(d)/1e6)
+	decimals := 3
+	switch {
+	case d%1_000_000 == 0 && d >= 100_000_000:
+		decimals = 0
+	case d%10_000 == 0:
+		decimals = 2
 	}
-	return fmt.Sprintf("$%.3f", float64(d)/1e6)
+	text := fmt.Sprintf("%.*f", decimals, float64(d)/1e6)
+	whole, _, _ := strings.Cut(text, ".")
+	for k := len(whole) - 3; k > 0 && text[k-1] != '-'; k -= 3 {
+		text = text[:k] + "," + text[k:]
+	}
+	return "$" + text
 }

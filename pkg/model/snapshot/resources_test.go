@@ -32,6 +32,7 @@ func TestResourcesString(t *testing.T) {
 func TestDollarsString(t *testing.T) {
 	for in, want := range map[snapshot.Dollars]string{
 		0: "$0.00", 4_020_000: "$4.02", 1_006_000: "$1.006", 402_400: "$0.402", 12_000_000: "$12.00",
+		1_400_000_000: "$1,400", 1_234_567_500_000: "$1,234,567.50", -123_000_000: "$-123.00",
 	} {
 		if got := in.String(); got != want {
 			t.Errorf("%d micro-dollars: got %s, want %s", int64(in), got, want)

@@ -1,10 +1,6 @@
 package explain
 
 import (
-	"fmt"
-	"math"
-	"strings"
-
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -87,12 +83,11 @@ func raiseBudgetAdvice(l *scaling.ExceededLimit) message.Text {
 	return message.Format("The administrator of capmgr can raise %s", Setting(l))
 }
 
-// roughly prints an amount with two significant digits.
-func roughly(d snapshot.Dollars) string {
-	dollars := float64(d) / 1e6
-	if dollars >= 0.1 {
-		unit := math.Pow10(int(math.Floor(math.Log10(dollars))) - 1)
-		dollars = math.Round(dollars/unit) * unit
+// roughly rounds an amount to two significant digits, or to a cent if that is coarser.
+func roughly(d snapshot.Dollars) snapshot.Dollars {
+	unit := snapshot.Dollars(10_000)
+	for d/unit >= 100 {
+		unit *= 10
 	}
-	return strings.TrimSuffix(fmt.Sprintf("$%.2f", dollars), ".00")
+	return (d + unit/2) / unit * unit
 }
