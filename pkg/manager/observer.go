@@ -77,7 +77,7 @@ func adoptRayPods(schedulerName string) toolscache.TransformFunc {
 // showOnlySpending serves only the pages that come from the ledger. All other pages describe decisions, and an observer makes none.
 func (u *uiServer) showOnlySpending() {
 	const spending = "/ui/spending/"
-	u.WebhookError = func() string { return "" }
+	u.WebhookError, u.ObservesOnly = func() string { return "" }, true
 	all := u.Handler()
 	for _, path := range []string{spending, "/ui/events/spending/", "/ui/assets/", usage.Path} {
 		u.routes.Handle(path, all)
