@@ -101,6 +101,7 @@ func (u *uiServer) Start(ctx context.Context) error {
 			MinVersion:   tls.VersionTLS13,
 		},
 	}
+	defer u.Close()
 	defer context.AfterFunc(ctx, func() { _ = server.Close() })() // Event streams never end, so a graceful shutdown would hang.
 	if err := server.ListenAndServeTLS("", ""); !errors.Is(err, http.ErrServerClosed) {
 		return fmt.Errorf("serve /ui: %w", err)

@@ -116,7 +116,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	if p.isExample {
 		start.Time = exampleBegins
 	}
-	p.setUpPage(ctx)
+	p.setUpPage()
 	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.now.Store(&s.Now)
 		p.page.Record(s, done)

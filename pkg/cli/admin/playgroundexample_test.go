@@ -112,7 +112,7 @@ func (p testPlayground) advice(name string) []overview.Change {
 		if g.Name != name {
 			continue
 		}
-		if changes, err := p.page.Advise(in, g.ID); err == nil && len(changes) > 1 {
+		if changes, err := p.page.Advise(p.t.Context(), in, g.ID); err == nil && len(changes) > 1 {
 			return changes[1:]
 		}
 	}

@@ -22,8 +22,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// setUpPage connects the manager's web page to the playground. Its only user may see everything. Simulations end when ctx is done.
-func (p *playgroundSession) setUpPage(ctx context.Context) {
+// setUpPage connects the manager's web page to the playground. Its only user may see everything.
+func (p *playgroundSession) setUpPage() {
 	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
 	p.page.Now = func() time.Time { return *p.now.Load() }
 	p.page.Ledger = p.ledger.Load
@@ -34,14 +34,14 @@ func (p *playgroundSession) setUpPage(ctx context.Context) {
 	p.page.Viewer = func(*http.Request, []string) (overview.Viewer, error) {
 		return overview.Administrator(), nil
 	}
-	p.page.Advise = func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error) {
+	p.page.Advise = func(ctx context.Context, in overview.Input, gang snapshot.GangID) ([]overview.Change, error) {
 		s := p.state()
 		a := advisor.Advisor{
 			Config:   s.Config,
 			Now:      time.Now,
 			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
 		}
-		return a.AdviseContext(ctx, in, gang)
+		return a.Advise(ctx, in, gang)
 	}
 }
 

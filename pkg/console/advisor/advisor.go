@@ -36,12 +36,8 @@ const (
 
 // Advise returns the forecast without a change, followed by the changes that would start a gang sooner. The changes that harm
 // other workloads least come first, and among equals the ones with the earliest start.
-func (a *Advisor) Advise(in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
-	return a.AdviseContext(context.Background(), in, id)
-}
-
-// AdviseContext is like Advise, but returns what it has found so far as soon as ctx is done.
-func (a *Advisor) AdviseContext(ctx context.Context, in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
+// When ctx is done, it returns what it has found so far.
+func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(float64(maxAdviceTime)/advisorShare))
 	defer cancel()
 	s := a.Snapshot(a.Now())

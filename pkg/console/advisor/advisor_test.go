@@ -61,7 +61,7 @@ func TestAdvise(t *testing.T) {
 			id = g.ID
 		}
 	}
-	changes, err := a.Advise(in, id)
+	changes, err := a.Advise(t.Context(), in, id)
 	if err != nil {
 		t.Fatal(err)
 	}

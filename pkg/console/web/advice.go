@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"sync"
 	"time"
 
@@ -21,13 +22,18 @@ type advice struct {
 	// closed keeps requests that outlast the server from starting a simulation.
 	closed      bool
 	simulations sync.WaitGroup
+	// cancel ends the latest simulation. It is nil before the first one.
+	cancel context.CancelFunc
 }
 
-// Close waits for the simulation that a page has started, and lets no page start another one.
+// Close ends the simulation that a page has started, waits for it, and lets no page start another one.
 func (s *Server) Close() {
 	a := &s.advice
 	a.mu.Lock()
 	a.closed = true
+	if a.cancel != nil {
+		a.cancel()
+	}
 	a.mu.Unlock()
 	a.simulations.Wait()
 }
@@ -40,21 +46,27 @@ type simulated struct {
 // changesFor returns the most recently simulated changes that would start a gang sooner, and starts a new simulation if they
 // are missing or old. The first entry is the forecast without a change. The result is empty until the first simulation has
 // finished.
+//
+//nolint:contextcheck // A simulation outlasts the request that starts it, and ends with Close.
 func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Change {
 	a := &s.advice
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	last, known := a.changes[id]
 	if !a.running && !a.closed && (!known || in.Now.Sub(last.at) > adviceAge) {
-		a.running = true
-		a.simulations.Go(func() { s.simulate(in, id) })
+		ctx, cancel := context.WithCancel(context.Background())
+		a.running, a.cancel = true, cancel
+		a.simulations.Go(func() {
+			defer cancel()
+			s.simulate(ctx, in, id)
+		})
 	}
 	return last.changes
 }
 
 // simulate calls Advise and then updates the open pages. It recovers from panics, because a page must never stop the scheduler.
-func (s *Server) simulate(in overview.Input, id snapshot.GangID) {
-	changes, err := guard.Get("simulate changes", func() ([]overview.Change, error) { return s.Advise(in, id) })
+func (s *Server) simulate(ctx context.Context, in overview.Input, id snapshot.GangID) {
+	changes, err := guard.Get("simulate changes", func() ([]overview.Change, error) { return s.Advise(ctx, in, id) })
 	if err != nil {
 		s.Log.Error(err, "Failed to simulate changes", "gang", id)
 	}

@@ -1,9 +1,9 @@
 package web
 
 import (
+	"context"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -12,9 +12,9 @@ import (
 func TestNoSimulationOutlivesTheServer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began, ended := 0, 0
-		s := &Server{Advise: func(overview.Input, snapshot.GangID) ([]overview.Change, error) {
+		s := &Server{Advise: func(ctx context.Context, _ overview.Input, _ snapshot.GangID) ([]overview.Change, error) {
 			began++
-			<-time.After(time.Second)
+			<-ctx.Done()
 			ended++
 			return nil, nil
 		}}

@@ -40,7 +40,7 @@ type Server struct {
 
 	// Advise simulates changes that start a waiting gang sooner, which may take some seconds. The first entry is the forecast
 	// without a change. If Advise is nil, pages suggest no changes.
-	Advise func(in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
+	Advise func(ctx context.Context, in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
 	advice advice
 
 	// Try simulates what would happen if the sender of a request created the workloads in some YAML manifests. It may be nil.

@@ -33,13 +33,13 @@ func TestSimulationsLeaveNoGoroutines(t *testing.T) {
 			_, err := e.estimate(t.Context())
 			return err
 		},
-		"advisor": func(_ *testing.T, e *Estimator) error {
+		"advisor": func(t *testing.T, e *Estimator) error {
 			w, err := e.Snapshot(e.Now()).NewWorld(e.Config, e.Fit)
 			if err != nil {
 				return err
 			}
 			in := overview.Input{Now: w.Now, Snapshot: w.Snapshot(), Plan: w.Decide(), History: &overview.History{}}
-			_, err = (&advisor.Advisor{Config: e.Config, Snapshot: e.Snapshot, Now: e.Now}).Advise(in, in.Snapshot.Gangs[1].ID)
+			_, err = (&advisor.Advisor{Config: e.Config, Snapshot: e.Snapshot, Now: e.Now}).Advise(t.Context(), in, in.Snapshot.Gangs[1].ID)
 			return err
 		},
 		"playground": func(t *testing.T, e *Estimator) error {
