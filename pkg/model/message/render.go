@@ -64,7 +64,7 @@ func (t Text) Capitalized() Text {
 		return Join(s.separator, parts...)
 	}
 	first, size := utf8.DecodeRuneInString(t.full)
-	if first == utf8.RuneError {
+	if first == utf8.RuneError || strings.HasPrefix(t.full, "capmgr") { // The name is never capitalized.
 		return t
 	}
 	return Plain(string(unicode.ToUpper(first)) + t.full[size:])
