@@ -62,6 +62,12 @@ func withAutoscalerChoice(rc *rayv1.RayCluster, pods []*corev1.Pod) *rayv1.RayCl
 // createReplicas creates the pods of new replicas. Each worker gets the lowest number that is free in its group.
 func (c *kubeRayOperator) createReplicas(rc *rayv1.RayCluster, replicas []kuberay.Replica) {
 	taken := func(name string) bool { return store.Get[*corev1.Pod](c.api.Objects, rc.Namespace, name) != nil }
+	// KubeRay gives workers random names, so a new one is never among the workers to delete.
+	isToBeDeleted := func(name string) bool {
+		return slices.ContainsFunc(rc.Spec.WorkerGroupSpecs, func(g rayv1.WorkerGroupSpec) bool {
+			return slices.Contains(g.ScaleStrategy.WorkersToDelete, name)
+		})
+	}
 	numbers := map[string]int{}
 	for _, replica := range replicas {
 		replicaName := c.api.generateName(replica.Group)
@@ -72,7 +78,7 @@ func (c *kubeRayOperator) createReplicas(rc *rayv1.RayCluster, replicas []kubera
 					continue // The head of a deleted RayCluster is still terminating. KubeRay tries again later.
 				}
 			}
-			for p.Name == "" || taken(p.Name) {
+			for p.Name == "" || taken(p.Name) || isToBeDeleted(p.Name) {
 				numbers[replica.Group]++
 				p.Name = fmt.Sprintf("%s-%s-worker-%d", rc.Name, replica.Group, numbers[replica.Group])
 			}
