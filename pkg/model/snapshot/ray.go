@@ -116,15 +116,11 @@ func (g *Gang) RayIdleSince() time.Time {
 		return time.Time{}
 	}
 	for _, p := range g.Members {
-		switch {
-		case p.Node == "" || p.Terminating || !g.isRayHead(p):
-		case p.RayNode.IdleSince.IsZero():
-			return time.Time{}
-		case p.RayNode.IdleSince.After(since):
-			since = p.RayNode.IdleSince
+		if p.Node != "" && !p.Terminating && g.isRayHead(p) && !p.RayNode.IdleSince.IsZero() {
+			return later(since, p.RayNode.IdleSince)
 		}
 	}
-	return since
+	return time.Time{} // The head is busy, or it is gone and nothing is known about its work.
 }
 
 // isRayHead reports whether a member is in the head group, which comes first in the gang of a Ray cluster.
