@@ -73,10 +73,10 @@ type setback struct {
 }
 
 // noteLimit records a limit that was reached. If several limits are reached, the result does not depend on their order. A limit that ends
-// by itself is preferred, because it tells the user the most.
+// by itself is preferred, because it tells the user the most. After that, the offer wins that would be bought first.
 func (why *setback) noteLimit(limit *ExceededLimit, c *choice) {
 	ends := !limit.Until.IsZero()
-	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank >= why.limited.rank {
+	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank <= why.limited.rank {
 		why.Limit, why.limited = limit, c
 	}
 }
