@@ -35,7 +35,8 @@ type QueueConfiguration struct {
 
 	// DisruptionBudgetTimeout is how long PodDisruptionBudgets protect the queue's workloads from a gang that is
 	// allowed to preempt them. The time starts when the waiting gang is created, preempted or scaled up. After that
-	// time, capmgr deletes the protected pods. Default: inherited, or 1h.
+	// time, capmgr deletes the protected pods. The same time applies before capmgr stops a gang that is below its
+	// minimum. Default: inherited, or 1h.
 	DisruptionBudgetTimeout *metav1.Duration `json:"disruptionBudgetTimeout,omitempty"`
 
 	// ReclaimWaitFactor protects the queue's workloads from gangs that are within their fair share but above their

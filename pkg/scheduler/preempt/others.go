@@ -31,20 +31,34 @@ func (c Cluster) EvictFrom(q *queue.Queue, d snapshot.Dimension) (best *Victim) 
 	return best
 }
 
-// EvictGang evicts all running pods of a gang. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
+// EvictGang evicts all running pods of a gang that is below its minimum. It returns nil if there are none, or if PodDisruptionBudgets still
+// protect them.
 func (c Cluster) EvictGang(g *gang.Info) *Victim {
-	return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)
+	pods := slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted)
+	if c.Victims.blocked(pods) {
+		timeout := c.Queues.Of(g.Queue).DisruptionBudgetTimeout
+		if timeout == nil {
+			return nil
+		}
+		if until := g.BelowMinimumSince.Add(*timeout); c.Now.Before(until) {
+			c.RequeueAt(until)
+			return nil
+		}
+	}
+	return c.evictPods(g, pods, true)
 }
 
 // EvictOn evicts the running pods of a gang on one node. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
 func (c Cluster) EvictOn(node string, g *gang.Info) *Victim {
-	return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool {
-		return p.Node != node || c.Victims.IsEvicted(p)
-	}), false)
+	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Node != node || c.Victims.IsEvicted(p) })
+	if c.Victims.blocked(pods) {
+		return nil
+	}
+	return c.evictPods(g, pods, false)
 }
 
 func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
-	if len(pods) == 0 || c.Victims.blocked(pods) {
+	if len(pods) == 0 {
 		return nil
 	}
 	v := newVictim(g, pods, whole)
