@@ -30,7 +30,7 @@ func (d *decision) spareVictims() {
 	}
 	for _, e := range slices.Clone(d.evictions) {
 		checkpoint := d.journal.Checkpoint()
-		if e.Item == nil || e.Relocates || !d.canDoWithout(e, waiting) {
+		if e.Item == nil || !d.canDoWithout(e, waiting) {
 			d.journal.Rollback(checkpoint)
 			continue
 		}
@@ -62,7 +62,7 @@ func (d *decision) waitingForVictims() (items []*queue.Item) {
 // caller must roll back.
 func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
 	stopsAnyway := !e.Whole && d.victims.OfGang[e.Gang.ID] == len(e.Gang.Running)
-	if stopsAnyway || d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
+	if stopsAnyway || !e.Relocates && d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
 		return false
 	}
 	for _, item := range waiting {
@@ -72,7 +72,11 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []*queue.Item) bool {
 			}
 		}
 	}
-	d.preemption.Spare(e.Victim)
+	if e.Relocates {
+		d.preemption.Stay(e.Victim)
+	} else {
+		d.preemption.Spare(e.Victim)
+	}
 	// Pods other than the waiting items may have been placed there too.
 	isNeeded := slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool {
 		return d.nodes.ByName[p.Node] != nil && d.nodes.ByName[p.Node].IsOvercommitted()
