@@ -71,7 +71,7 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 			uids = append(uids, types.UID(p.UID))
 		}
 		if s.Relocates {
-			c.RecordRelocation(s.Gang.GangID(), uids, now)
+			c.RecordRelocation(s.Gang.GangID(), uids, s.Destinations, now)
 		}
 		c.AssumeEvictionRequested(uids)
 		if s.Beneficiary.UID == "" {

@@ -116,8 +116,8 @@ func (d *decision) satisfyInTurn(turns []turn) {
 // evicted here. The only purchase is made by holdForPurchase, for a gang that has grown. An item that finds no capacity is tried again when
 // it is its queue's turn.
 //
-// The kind of claim determines where the gang looks. A gang that has bought nodes uses these nodes. A relocated gang avoids the nodes that
-// it has just left, if it can. A gang with a reservation may also wait for any booting node, and its reservation is renewed if it still
+// The kind of claim determines where the gang looks. A gang that has bought nodes uses these nodes. A relocated gang goes to the nodes that
+// were planned for it, or at least avoids the ones that it has just left. A gang with a reservation may also wait for any booting node, and its reservation is renewed if it still
 // does not fit. All other gangs use free capacity, the capacity of terminating pods, or their own booting nodes.
 func (d *decision) satisfy(c claim, g *gang.Info) {
 	// If none of the gang's pods is permitted to start right now, its nodes are still kept for it.
@@ -137,7 +137,8 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == purchased:
 			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, facts.Result{}, d.useGapsElsewhere, d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
+			result = d.try(item, facts.Result{}, d.onDestinations(cluster.Free, plan.Running),
+				d.onDestinations(cluster.Terminating, plan.WaitingForPreemption), d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
@@ -177,13 +178,16 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 }
 
-// useGapsElsewhere is like useElsewhere, but skips the idle nodes of node groups. Otherwise, a gang that was moved in order to empty a node
-// would fill another empty node, and be moved again.
-func (d *decision) useGapsElsewhere(item *queue.Item) facts.Result {
-	isElsewhere := d.elsewhere(item.Gang)
-	return d.useOnly(item, func(n *cluster.Node) bool {
-		return isElsewhere(n) && (n.Group == "" || n.IdleSince.IsZero())
-	})
+// onDestinations returns a strategy that places the replacements for relocated pods on the nodes that were planned for them. On other
+// nodes, they might be in the way of the gang that they were moved for, or keep another empty node alive, and would be moved again.
+func (d *decision) onDestinations(upTo cluster.Availability, reason plan.Reason) strategy {
+	return func(item *queue.Item) facts.Result {
+		return d.place(item, cluster.Search{UpTo: upTo, Accept: func(n *cluster.Node) bool {
+			return slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
+				return belongsTo(item.Gang, r) && slices.Contains(r.Destinations, n.Name)
+			})
+		}}, reason)
+	}
 }
 
 // useElsewhere places the replacements for relocated pods on free capacity, except on the nodes that the relocated pods have left.
@@ -219,10 +223,9 @@ func (d *decision) holdForRelocated() {
 			func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted }) {
 			continue
 		}
-		elsewhere := cluster.Search{
-			UpTo:   cluster.Terminating,
-			Accept: func(n *cluster.Node) bool { return !leaves(r, n) },
-		}
+		elsewhere := cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
+			return slices.Contains(r.Destinations, n.Name) || len(r.Destinations) == 0 && !leaves(r, n)
+		}}
 		for _, p := range r.Pods {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false

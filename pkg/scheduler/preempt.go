@@ -233,6 +233,9 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
+			if n := d.nodes.NodeOf(p); e.Relocates && n != nil && !slices.Contains(evictions[k].Destinations, n.Name) {
+				evictions[k].Destinations = append(evictions[k].Destinations, n.Name)
+			}
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)

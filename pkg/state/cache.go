@@ -71,7 +71,7 @@ func New(config *v1alpha1.Config) *Cache {
 	c.purchaseCache = newPurchaseCache(t, s, c.lastSnapshot, c.podCache, c.nodeCache)
 
 	c.assumptions = newAssumptions(t, c.podCache, c.nodeCache)
-	c.history = newHistory(t, c.lastSnapshot, c.podCache)
+	c.history = newHistory(t, c.lastSnapshot)
 
 	c.queueCache = newQueueCache(t, s, c.rayCache)
 	c.priorityCache = newPriorityCache(t, s)

@@ -11,7 +11,6 @@ import (
 type history struct {
 	*tracker
 	last *lastSnapshot
-	pods *podCache
 
 	memories
 }
@@ -32,8 +31,8 @@ type memories struct {
 	unusedGPUs map[types.UID]time.Time
 }
 
-func newHistory(t *tracker, last *lastSnapshot, pods *podCache) *history {
-	h := &history{tracker: t, last: last, pods: pods}
+func newHistory(t *tracker, last *lastSnapshot) *history {
+	h := &history{tracker: t, last: last}
 	h.reset()
 	return h
 }

@@ -26,17 +26,17 @@ const replacementTimeout = 5 * time.Minute
 const relocationTimeout = time.Hour
 
 // RecordRelocation records that pods of a gang are about to be evicted because they fit on other nodes.
-func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, at time.Time) {
+func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, destinations []string, at time.Time) {
 	h.change(func() {
 		g := h.last.gang(string(gang))
 		if g == nil {
 			return
 		}
 		r := &relocation{at: at}
-		r.Owner = g.ReplacedBy()
-		for _, uid := range pods {
-			if p := h.pods.byUID[uid]; p != nil && p.published != nil {
-				r.Pods = append(r.Pods, p.published)
+		r.Owner, r.Destinations = g.ReplacedBy(), destinations
+		for _, p := range g.Members { // The cache's own pods may be gone already, because their owner is suspended first.
+			if slices.Contains(pods, types.UID(p.UID)) {
+				r.Pods = append(r.Pods, p)
 			}
 		}
 		h.relocations = append(h.relocations, r)

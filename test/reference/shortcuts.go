@@ -135,7 +135,7 @@ func (x *separator) snapshot(original *snapshot.Snapshot) *snapshot.Snapshot {
 		return b
 	})
 	s.Relocations = copies(s.Relocations, func(r *snapshot.Relocation) *snapshot.Relocation {
-		return &snapshot.Relocation{Owner: r.Owner, Pods: copies(r.Pods, x.pod)}
+		return &snapshot.Relocation{Owner: r.Owner, Pods: copies(r.Pods, x.pod), Destinations: r.Destinations}
 	})
 	s.NodeGroups = copies(s.NodeGroups, x.nodeGroup)
 	return s

@@ -31,6 +31,9 @@ type RecentPurchase struct {
 type Relocation struct {
 	Owner string // Owner is the UID of the gang, or of the root owner whose controller replaces the pods.
 	Pods  []*Pod // Pods holds the pods as they were at the time of the eviction.
+
+	// Destinations has the nodes on which the pods were planned to run. It may be empty.
+	Destinations []string
 }
 
 // Admission records the queue and priority with which a running gang was admitted, before its labels were changed.
