@@ -29,6 +29,8 @@ type eviction struct {
 
 	beneficiary *gang
 	relocates   bool
+	// isShared is true if the step does not say which of the pods leave for which of its beneficiaries.
+	isShared bool
 }
 
 func newDecision(c *cluster, p *plan.Plan) *decision {
@@ -66,7 +68,7 @@ func (d *decision) addEviction(of snapshot.ObjectRef, refs []plan.PodRef, reloca
 	d.leaving = append(d.leaving, pods...)
 	for _, b := range beneficiaries {
 		if g, beneficiary := d.gang(of), d.gang(b); len(pods) > 0 && g != nil && beneficiary != nil {
-			d.evictions = append(d.evictions, eviction{victim{g, pods}, beneficiary, relocates})
+			d.evictions = append(d.evictions, eviction{victim{g, pods}, beneficiary, relocates, len(beneficiaries) > 1})
 		}
 	}
 }
@@ -226,6 +228,10 @@ func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
 	}
 	// Pods that do not exist yet may lose their gates as soon as they are created.
 	q := question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }, liftsGates: true}
+	if _, ok := larger.place(q); ok {
+		return
+	}
+	q.pods, q.staying = g.missing(), g.running() // Its running pods may be on a node that takes no new ones.
 	if _, ok := larger.place(q); !ok {
 		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
 	}
@@ -240,6 +246,9 @@ func (d *decision) checkBinds() {
 		q := d.everythingHeld()
 		q.staying = slices.Concat(d.running, d.terminatingPods) // A gang need not wait for them.
 		q.allows = func(p *pod, n *node) bool {
+			if d.nodeOf(p) == nil && d.couldBeTerminated(n) { // Nothing is gained if a waiting pod keeps such a node running instead.
+				return false
+			}
 			if d.nodeOf(p) != a.node || p.role.gang != a.pod.role.gang {
 				return cmp.Or(d.nodeOf(p), n) == n && !n.booting
 			}

@@ -250,9 +250,16 @@ func (j *Judge) CheckEnd() error {
 		return err
 	}
 	foreign := slices.DeleteFunc(slices.Clone(c.running), func(p *pod) bool { return p.role != nil })
+	// A gang that has lost nodes may no longer fit alone. It never ends, and capmgr stops it only for gangs that need at least as much.
+	staying := slices.Clone(foreign)
+	for _, g := range c.gangs {
+		if _, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: c.asBuyer(g)}); !ok {
+			staying = append(staying, g.running()...)
+		}
+	}
 	var stuck []string
 	for _, g := range c.gangs {
-		if p, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: c.asBuyer(g)}); ok && !c.mayWaitForBudget(g) {
+		if p, ok := c.place(question{pods: g.minimum(), staying: staying, buyer: c.asBuyer(g)}); ok && !c.mayWaitForBudget(g) {
 			stuck = append(stuck, fmt.Sprintf("%s (%s)", g, p))
 		}
 	}

@@ -26,6 +26,13 @@ var nodePhrases = []phrase{
 	}),
 	newPhrase("the cost of the cluster", `the cluster may spend at most \$<n>/h(?: and already spends \$<n>/h)?`, func(s statement) {
 		least, most := s.total(priceOf, s.groups()...)
+		for _, g := range s.groups() {
+			for _, i := range g.Instances {
+				if i.Reservation != "" && !i.Terminating { // It is paid for anyway.
+					least -= priceOf(g)
+				}
+			}
+		}
 		isOneOf(s, 1, float64(s.world.Config.Limits.MaxHourlyCost.Micros())/1e6)
 		isUseBetween(s, 2, least, most)
 	}),

@@ -40,9 +40,10 @@ var podPhrases = []phrase{
 	}),
 	newPhrase("its victims", `evicting <n> pods? of`, func(s statement) {
 		var evicted []*pod
+		isShared := false
 		for _, e := range s.evictions {
 			if e.beneficiary == s.gang {
-				evicted = append(evicted, e.pods...)
+				evicted, isShared = append(evicted, e.pods...), isShared || e.isShared
 			}
 		}
 		if len(evicted) == 0 { // A gang below its minimum may give way to several others, but the step names only the first.
@@ -53,7 +54,7 @@ var podPhrases = []phrase{
 				}
 			}
 		}
-		if len(s.gang.missing()) == 0 { // The status is about one elastic unit, and other units may have victims too.
+		if isShared || len(s.gang.missing()) == 0 { // The status may be about one elastic unit, and others have victims too.
 			isBetween(s, 1, 1, len(evicted))
 		} else {
 			isOneOf(s, 1, len(evicted))
