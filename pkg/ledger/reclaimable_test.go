@@ -27,7 +27,7 @@ func TestReclaimable(t *testing.T) {
 			c := newCluster(t)
 			c.addNode("n")
 			g := c.run("notebook", "a", 4, "n")
-			g.Groups[0].Name = "head"
+			g.Groups[0].Name, g.Members[0].Group = "head", "head"
 			g.Ray = snapshot.RayWorkload{Cluster: g.Ref(), Suspendable: g.Ref(), Status: &snapshot.RayStatus{Fresh: true}}
 			g.Members[0].GPUsUnusedSince, g.Members[0].RayNode = start, &snapshot.RayNode{IdleSince: start}
 			test.change(g)
