@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/klauspost/compress/gzip"
+
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -94,7 +96,7 @@ func (a archive) with(d *day, since time.Time) archive {
 	files := map[string]*file{}
 	maps.Copy(files, a.files)
 	for name, days := range map[string][]*day{dayName(d.Start): {d}, monthName(d.Start): month} {
-		files[name] = newFile(document{Since: since, AsOf: end, Days: days}.encode(), days)
+		files[name] = newFile(document{Since: since, AsOf: end, Days: days}.encode(gzip.DefaultCompression), days)
 	}
 	isOld := func(sums daySums) bool { return end.Sub(sums.start) > recentTime }
 	return archive{files, slices.DeleteFunc(append(slices.Clone(a.recent), sumsOf(d)), isOld)}

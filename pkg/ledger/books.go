@@ -248,10 +248,11 @@ func (b *books) records() []*record {
 		}
 	}
 	records = costliest(records, maxWorkloads)
+	copies, booked := make([]record, len(records)), make([]dated, 0, len(records)) // Two large allocations are cheaper than thousands.
 	for k, r := range records {
-		if !r.Finished {
-			records[k] = r.clone()
-		}
+		first := len(booked)
+		copies[k], booked = *r, append(booked, r.Booked...)
+		copies[k].Booked, records[k] = slices.Clip(booked[first:]), &copies[k]
 	}
 	return records
 }

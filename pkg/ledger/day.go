@@ -48,10 +48,16 @@ func (j journal) add(e entry) {
 
 // entries returns copies of the entries. They are sorted by account, because similar neighbors compress well.
 func (j journal) entries() []entry {
-	sums := slices.SortedFunc(maps.Values(j), func(a, b *entry) int { return cmp.Or(a.compare(b.Account), a.Start.Compare(b.Start)) })
-	entries := make([]entry, len(sums))
-	for k, e := range sums {
-		entries[k] = *e
+	byAccount := map[Account][]*entry{}
+	for _, e := range j {
+		byAccount[e.Account] = append(byAccount[e.Account], e)
+	}
+	entries := make([]entry, 0, len(j))
+	for _, account := range slices.SortedFunc(maps.Keys(byAccount), Account.compare) { // Names are slow to compare, so each is sorted once.
+		slices.SortFunc(byAccount[account], func(a, b *entry) int { return a.Start.Compare(b.Start) })
+		for _, e := range byAccount[account] {
+			entries = append(entries, *e)
+		}
 	}
 	return entries
 }

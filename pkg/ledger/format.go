@@ -72,7 +72,7 @@ type document struct {
 }
 
 // encode returns the stored form of a document. It gives up details until the result fits: first workloads, and then also accounts.
-func (doc document) encode() []byte {
+func (doc document) encode(compression int) []byte {
 	const roundsWithAllAccounts = 3
 	days := doc.Days
 	doc.Version, doc.Days = formatVersion, make([]*day, len(days))
@@ -80,7 +80,7 @@ func (doc document) encode() []byte {
 		for k, d := range days {
 			doc.Days[k] = d.reduced(maxWorkloads>>round, maxAccounts>>max(0, round-roundsWithAllAccounts))
 		}
-		if data := doc.compressed(); data != nil && len(data) <= maxObjectBytes {
+		if data := doc.compressed(compression); data != nil && len(data) <= maxObjectBytes {
 			return data
 		}
 	}
@@ -89,24 +89,28 @@ func (doc document) encode() []byte {
 // workspace has the buffers for writing a document. They take megabytes, so they are reused.
 type workspace struct {
 	encoder
-	// compressor is not from the standard library, whose gzip is several times slower.
-	compressor *gzip.Writer
+	// compressors has one for each level. They are not from the standard library, whose gzip is slower.
+	compressors map[int]*gzip.Writer
 }
 
-var workspaces = sync.Pool{New: func() any { return &workspace{compressor: gzip.NewWriter(nil)} }}
+var workspaces = sync.Pool{New: func() any { return &workspace{compressors: map[int]*gzip.Writer{}} }}
 
 // compressed returns nil if the JSON of the document is too large.
-func (doc document) compressed() []byte {
+func (doc document) compressed(level int) []byte {
 	w, _ := workspaces.Get().(*workspace)
 	defer workspaces.Put(w)
 	w.text = w.text[:0]
 	if w.document(&doc); len(w.text) > maxJSONBytes {
 		return nil
 	}
+	if w.compressors[level] == nil {
+		w.compressors[level], _ = gzip.NewWriterLevel(nil, level) // The level is a constant of gzip.
+	}
 	var data bytes.Buffer
-	w.compressor.Reset(&data)
-	_, _ = w.compressor.Write(w.text) // A buffer accepts everything.
-	_ = w.compressor.Close()
+	compressor := w.compressors[level]
+	compressor.Reset(&data)
+	_, _ = compressor.Write(w.text) // A buffer accepts everything.
+	_ = compressor.Close()
 	return bytes.Clone(data.Bytes())
 }
 

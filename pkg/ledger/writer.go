@@ -10,6 +10,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/klauspost/compress/gzip"
 	"golang.org/x/sync/errgroup"
 )
 
@@ -149,7 +150,7 @@ func (w *Writer) Save(ctx context.Context, l *Ledger) error {
 		}
 	}
 	head := document{Since: l.Since, AsOf: l.AsOf, Rate: l.rate, Days: []*day{&l.today}}
-	if err := w.write(ctx, headName, head.encode()); err != nil {
+	if err := w.write(ctx, headName, head.encode(gzip.BestSpeed)); err != nil {
 		return err
 	}
 	for _, name := range ObjectNames() {

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -178,7 +179,7 @@ func TestLargeDayKeepsItsTotal(t *testing.T) {
 		r.add(start, u)
 		d.Records, d.Entries, want = append(d.Records, r), append(d.Entries, entry{Start: start, Account: r.Account(), Usage: u}), want.Add(u)
 	}
-	data := document{Since: start, AsOf: start, Days: []*day{d}}.encode()
+	data := document{Since: start, AsOf: start, Days: []*day{d}}.encode(gzip.BestSpeed)
 	l, err := Load(t.Context(), MemoryStore{headName: {Data: data}})
 	if err != nil || len(data) > maxObjectBytes {
 		t.Fatalf("got %d bytes and the error %v", len(data), err)
