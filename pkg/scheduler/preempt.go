@@ -224,6 +224,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions = append(evictions, step)
 		}
 		evictions[k].Whole = evictions[k].Whole || e.Whole
+		evictions[k].Destinations = append(evictions[k].Destinations, d.destinationsOf(e)...)
 		// With Ray's autoscaler, there is no resize that would drain the workers, so the eviction has to drain them. A non-preemptible
 		// beneficiary does not wait for that drain.
 		drains := e.Interrupted || e.Gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
@@ -233,9 +234,6 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
-			if n := d.nodes.NodeOf(p); e.Relocates && n != nil && !slices.Contains(evictions[k].Destinations, n.Name) {
-				evictions[k].Destinations = append(evictions[k].Destinations, n.Name)
-			}
 			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
@@ -263,6 +261,16 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		}
 	}
 	return steps
+}
+
+// destinationsOf returns the nodes on which the decision has placed the pods of a victim that it moves.
+func (d *decision) destinationsOf(e facts.Eviction) (names []string) {
+	for _, p := range e.Pods {
+		if n := d.nodes.NodeOf(p); n != nil && !slices.Contains(names, n.Name) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
 }
 
 // preemptionDelay returns how long a gang waits for nodes before it evicts others, or 0 if its queue sets no delay.
