@@ -64,7 +64,7 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	s := &ClusterSnapshot{
 		Time:       w.Now,
 		Config:     w.Config,
-		NodeGroups: w.manager.cache.Groups(),
+		NodeGroups: w.ListedGroups(),
 		SavedState: w.manager.cache.SavedState(w.Now),
 		PastUsage:  w.manager.books.pastUsage(w.Now),
 	}

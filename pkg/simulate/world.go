@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/informers"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -107,6 +108,9 @@ func (w *World) Decide() *plan.Plan {
 
 // Decided returns the snapshot that the last plan was made for.
 func (w *World) Decided() *snapshot.Snapshot { return w.manager.decided }
+
+// ListedGroups returns the node groups as the manager has last listed them.
+func (w *World) ListedGroups() []cloud.NodeGroup { return w.manager.cache.Groups() }
 
 // BelongsToNode reports whether a pod is part of its node, as the pods of a DaemonSet are.
 func (w *World) BelongsToNode(p *corev1.Pod) bool { return w.manager.BelongsToNode(p) }

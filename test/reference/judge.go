@@ -42,8 +42,11 @@ type Violation struct {
 	Time time.Time
 }
 
+// Name returns the property and the rule.
+func (v Violation) Name() string { return string(v.Property) + ": " + v.Rule }
+
 func (v Violation) String() string {
-	return fmt.Sprintf("%s: %s: %s: %s", v.Time.Format(time.DateTime), v.Property, v.Rule, v.Evidence)
+	return fmt.Sprintf("%s: %s: %s", v.Time.Format(time.DateTime), v.Name(), v.Evidence)
 }
 
 // Judge follows a simulated world. It checks each of the world's plans, and the state in which the world comes to rest. Violations are
@@ -59,6 +62,9 @@ type Judge struct {
 	DecideAnew func(*fit.Checker, *snapshot.Snapshot) *plan.Plan
 	// ActivityOf returns what the named workload is really doing.
 	ActivityOf func(name string) Activity
+
+	// Only is the name of a violation to look for, or empty to look for all of them. It speeds up the shrinking of a cluster.
+	Only string
 
 	// Violations has everything that was found so far.
 	Violations []Violation
@@ -87,13 +93,28 @@ const maxChanges = 200
 // ErrNoRest says that a world keeps undoing its own changes, so that there is no point in following it any longer.
 var ErrNoRest = errors.New("the cluster is changed without end")
 
+// ErrFound says that the violation which Judge.Only names has been found.
+var ErrFound = errors.New("the violation has been found")
+
 // Check judges the plan that the world has just made, before it is applied.
 func (j *Judge) Check(p *plan.Plan) error {
-	if err := j.CheckPlan(p); err != nil || !j.isSampled(p) {
+	if slices.ContainsFunc(j.Violations, func(v Violation) bool { return v.Name() == j.Only }) {
+		return ErrFound
+	}
+	err := j.CheckPlan(p)
+	if err != nil || !j.isSampled(p) {
 		return err
 	}
-	return errors.Join(j.CheckStatuses(p), j.CheckShortcuts(j.World.Decided(), p))
+	if j.looksFor(TrueStatus) {
+		err = j.CheckStatuses(p)
+	}
+	if j.looksFor(InvisibleShortcuts) {
+		err = errors.Join(err, j.CheckShortcuts(j.World.Decided(), p))
+	}
+	return err
 }
+
+func (j *Judge) looksFor(p Property) bool { return j.Only == "" || strings.HasPrefix(j.Only, string(p)) }
 
 // isSampled reports whether a plan gets the slowest checks. Every plan that binds or evicts pods gets them. The other plans mostly repeat
 // themselves while time passes, so only the first, second, fourth, eighth and so on of each kind are checked.

@@ -35,7 +35,8 @@ type scenario struct {
 	printed      statusLines
 	failedChecks error // the errors of planChecks
 
-	judge *reference.Judge // If it is not nil, it checks every plan.
+	judge    *reference.Judge // If it is not nil, it checks every plan.
+	onlyRule string           // See reference.Judge.Only.
 
 	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
 	ungated   []string                 // prefixes of the names of the pods whose scheduling gates are removed

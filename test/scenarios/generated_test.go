@@ -52,14 +52,17 @@ func TestGeneratedClusters(t *testing.T) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			cluster := generate.Draw(seed)
-			_, found := runJudged(cluster)
+			_, found := runJudged(cluster, "")
 			judged.Add(1)
 			for _, rule := range slices.Sorted(maps.Keys(found)) {
 				if !isAmongFirst(rule) {
 					t.Errorf("%s\n%s", rule, found[rule])
 					continue
 				}
-				archive, remaining := runJudged(shrink(cluster, rule))
+				archive, remaining := runJudged(cluster.Shrink(func(smaller *generate.Cluster) bool {
+					_, found := runJudged(smaller, rule)
+					return found[rule] != ""
+				}), rule)
 				t.Errorf("%s\n%s\n\n%s", rule, remaining[rule], txtar.Format(archive))
 			}
 		})
@@ -67,8 +70,8 @@ func TestGeneratedClusters(t *testing.T) {
 }
 
 // runJudged runs a cluster while the reference judges it. It returns the scenario with its output, and for each broken
-// rule the first evidence.
-func runJudged(c *generate.Cluster) (archive *txtar.Archive, found map[string]string) {
+// rule the first evidence. If a rule is given, the run ends as soon as it is broken, and slow checks of other rules are left out.
+func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found map[string]string) {
 	archive, found = c.Scenario(), map[string]string{}
 	events := slices.Concat([]byte("judge\n"), eventsOf(archive), []byte("judge-to-the-end\n"))
 	archive = withEvents(archive, events)
@@ -81,22 +84,13 @@ func runJudged(c *generate.Cluster) (archive *txtar.Archive, found map[string]st
 	if err != nil {
 		return archive, map[string]string{"the cluster is valid": err.Error()}
 	}
+	s.onlyRule = only
 	output, err := s.runAll(events)
-	if err != nil && !errors.Is(err, reference.ErrNoRest) {
+	if err != nil && !errors.Is(err, reference.ErrNoRest) && !errors.Is(err, reference.ErrFound) {
 		found["no event or invariant fails"] = err.Error()
 	}
 	for _, v := range slices.Backward(s.violations()) {
-		found[string(v.Property)+": "+v.Rule] = v.String()
+		found[v.Name()] = v.String()
 	}
 	return withEvents(archive, output), found
-}
-
-// shrink returns a cluster that breaks the same rule, and from which nothing can be removed without repairing it.
-func shrink(c *generate.Cluster, rule string) *generate.Cluster {
-	for smaller := range c.Smaller() {
-		if _, found := runJudged(smaller); found[rule] != "" {
-			return shrink(smaller, rule)
-		}
-	}
-	return c
 }

@@ -36,11 +36,9 @@ type objects struct {
 func (w *World) list() *objects {
 	all := &objects{w.World, map[types.NamespacedName]*corev1.Pod{}, map[types.NamespacedName]*rayv1.RayCluster{},
 		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{}, map[types.UID]types.UID{}}
-	for _, o := range w.ClusterSnapshot().Objects {
-		if object, ok := o.(metav1.Object); ok {
-			if controller := metav1.GetControllerOfNoCopy(object); controller != nil {
-				all.controllers[object.GetUID()] = controller.UID
-			}
+	for _, o := range w.Objects.Objects() {
+		if controller := metav1.GetControllerOfNoCopy(o); controller != nil {
+			all.controllers[o.GetUID()] = controller.UID
 		}
 		switch o := o.(type) {
 		case *corev1.Pod:
@@ -54,8 +52,7 @@ func (w *World) list() *objects {
 		case *resourcev1.ResourceSlice:
 			all.devices[ptr.Deref(o.Spec.NodeName, "")] += len(o.Spec.Devices)
 		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet, *rayv1.RayJob:
-			owner, _ := o.(metav1.Object)
-			all.owners[owner.GetUID()] = owner
+			all.owners[o.GetUID()] = o
 		}
 	}
 	return all

@@ -11,8 +11,10 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -22,8 +24,10 @@ type World struct {
 
 	Evictions map[string]int // Evictions counts the steps that evicted pods of each gang. The key is "kind/namespace/name".
 
-	lastPlan  *plan.Plan
-	lastState *simulate.ClusterSnapshot // lastState is the state for which lastPlan was made.
+	// lastPlan is the latest plan, which was made for lastObjects and lastGroups.
+	lastPlan    *plan.Plan
+	lastObjects []store.Object
+	lastGroups  []cloud.NodeGroup
 }
 
 // Check returns a World that checks the plans for a simulated cluster.
@@ -32,16 +36,14 @@ func Check(w *simulate.World) *World { return &World{World: w, Evictions: map[st
 // Decide returns the plan for the current state.
 func (w *World) Decide() *plan.Plan {
 	w.lastPlan = w.World.Decide()
-	w.lastState = w.ClusterSnapshot()
+	w.lastObjects, w.lastGroups = w.Objects.Objects(), w.ListedGroups()
 	return w.lastPlan
 }
 
 // Apply carries out a plan. The error lists the violated invariants.
 func (w *World) Apply(p *plan.Plan) error {
 	var errs []error
-	now := w.ClusterSnapshot()
-	current := p == w.lastPlan && reflect.DeepEqual(now.Objects, w.lastState.Objects) &&
-		reflect.DeepEqual(now.NodeGroups, w.lastState.NodeGroups)
+	current := p == w.lastPlan && slices.Equal(w.Objects.Objects(), w.lastObjects) && reflect.DeepEqual(w.ListedGroups(), w.lastGroups)
 	if current {
 		errs = append(errs, w.list().checkQueueUsage(p))
 	}

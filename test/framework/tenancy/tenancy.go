@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -134,9 +133,11 @@ func (o *owner) Sees(object message.Object) bool {
 	return object.Name != "" && slices.Contains(o.nodes, object.Name)
 }
 
-// spoiled matches the broken grammar that results when a placeholder is put into a sentence that has no wording for a hidden name.
-var spoiled = regexp.MustCompile(
-	`[Qq]ueue another queue|[Nn]ode a node|, a node,|namespace on a node|the end of a workload|  |\(\)|[;,:] ?$`)
+// spoiledPhrases has the broken grammar that results when a placeholder is put into a sentence that has no wording for a hidden name.
+var spoiledPhrases = []string{
+	"Queue another queue", "queue another queue", "Node a node", "node a node", ", a node,", "namespace on a node", "the end of a workload",
+	"  ", "()", ";\n", ",\n", ":\n", "; \n", ", \n", ": \n",
+}
 
 func (o *owner) inspect(text string) error {
 	words := strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(" ,;:()", r) })
@@ -150,8 +151,11 @@ func (o *owner) inspect(text string) error {
 			return fmt.Errorf("the owner of %s reads the name %s: %s", o.gang.Ref(), word, text)
 		}
 	}
-	if bad := spoiled.FindString(text); bad != "" {
-		return fmt.Errorf("the owner of %s reads %q: %s", o.gang.Ref(), bad, text)
+	line := text + "\n"
+	for _, bad := range spoiledPhrases {
+		if strings.Contains(line, bad) {
+			return fmt.Errorf("the owner of %s reads %q: %s", o.gang.Ref(), bad, text)
+		}
 	}
 	return nil
 }

@@ -15,8 +15,7 @@ func TestSameSeedGivesSameFile(t *testing.T) {
 	for seed := range uint64(30) {
 		c := Draw(seed)
 		first := text(c)
-		for range c.Smaller() { //nolint:revive // Shrinking must not change the original.
-		}
+		c.Shrink(func(*Cluster) bool { return false }) // Shrinking must not change the original.
 		for _, again := range []*Cluster{c, Draw(seed)} {
 			if diff := cmp.Diff(first, text(again)); diff != "" {
 				t.Fatalf("seed %d gives different files:\n%s", seed, diff)
@@ -53,7 +52,7 @@ func pairs(list []Feature) [][2]Feature {
 	return all
 }
 
-// size counts the things that Smaller can take away.
+// size counts the things that Shrink can take away.
 func size(c *Cluster) int {
 	count := func(has bool) int {
 		if has {
@@ -76,20 +75,17 @@ func size(c *Cluster) int {
 
 func TestShrinkingEnds(t *testing.T) {
 	for seed := range uint64(30) {
-		d := newDice(seed, "shrinking")
-		c := Draw(seed)
-		for {
-			all := slices.Collect(c.Smaller())
-			if len(all) == 0 {
-				break
+		d, c := newDice(seed, "shrinking"), Draw(seed)
+		c = c.Shrink(func(smaller *Cluster) bool {
+			if size(smaller) >= size(c) {
+				t.Fatalf("this cluster:\n%s\nis not smaller than:\n%s", text(smaller), text(c))
 			}
-			for _, smaller := range all {
-				if size(smaller) >= size(c) {
-					t.Fatalf("this cluster:\n%s\nis not smaller than:\n%s", text(smaller), text(c))
-				}
+			fails := d.chance(0.3)
+			if fails {
+				c = smaller
 			}
-			c = oneOf(d, all...)
-		}
+			return fails
+		}).Shrink(func(*Cluster) bool { return true })
 		if len(c.workloads)+len(c.nodes)+len(c.groups)+len(c.Features()) > 0 {
 			t.Errorf("shrinking ends too early, with:\n%s", text(c))
 		}

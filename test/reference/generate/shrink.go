@@ -1,22 +1,24 @@
 package generate
 
-import (
-	"iter"
-	"slices"
-)
+import "slices"
 
-// Smaller returns every cluster that has one thing less than c, beginning with the largest steps. Whatever depends on
-// that thing goes with it. A cluster keeps at least one queue.
-func (c *Cluster) Smaller() iter.Seq[*Cluster] {
-	return func(yield func(*Cluster) bool) {
-		for _, reduce := range slices.Concat(c.removals(), c.simplifications()) {
-			smaller := c.clone()
-			smaller.shrunk = true
-			reduce(smaller)
-			smaller.dropIdleUses()
-			if !yield(smaller) {
-				return
-			}
+// Shrink returns a cluster that still fails, and from which nothing can be removed without repairing it. Whatever depends on a removed
+// thing goes with it. A cluster keeps at least one queue.
+func (c *Cluster) Shrink(fails func(*Cluster) bool) *Cluster {
+	// A reduction that has not helped rarely helps after the next one, so it gets another turn only after all the others.
+	for next, inVain := 0, 0; ; {
+		reductions := slices.Concat(c.removals(), c.simplifications())
+		if inVain >= len(reductions) {
+			return c
+		}
+		next %= len(reductions)
+		smaller := c.clone()
+		smaller.shrunk = true
+		reductions[next](smaller)
+		if smaller.dropIdleUses(); fails(smaller) {
+			c, inVain = smaller, 0
+		} else {
+			next, inVain = next+1, inVain+1
 		}
 	}
 }
