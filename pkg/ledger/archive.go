@@ -16,6 +16,8 @@ type archive struct {
 	files map[string]*file
 	// recent has the sums that decisions need every minute, the oldest day first.
 	recent []daySums
+	// month has the summaries of the latest month, so that they are not decoded again for each new day. It is empty after loading.
+	month []*day
 }
 
 // recentTime is longer than a month, and than the longest window of the time-based fair share.
@@ -84,14 +86,22 @@ func (a archive) days(s span, names []string) iter.Seq[*day] {
 	}
 }
 
-// with returns the archive with another day. The month is put together from both rings, which repairs it after damage.
-func (a archive) with(d *day, since time.Time) archive {
-	month := []*day{d.summary()}
-	for before := range a.days(span{startOfMonth(d.Start), d.Start}, withoutDetails) {
+// monthBefore returns the summaries of the days of a month that are before a day. After loading, they are put together from both rings,
+// which repairs the month after damage.
+func (a archive) monthBefore(start time.Time) (month []*day) {
+	if len(a.month) > 0 && a.month[len(a.month)-1].Start.Before(start) && startOfMonth(a.month[0].Start).Equal(startOfMonth(start)) {
+		return slices.Clone(a.month)
+	}
+	for before := range a.days(span{startOfMonth(start), start}, withoutDetails) {
 		month = append(month, before.summary())
 	}
 	slices.SortFunc(month, func(x, y *day) int { return x.Start.Compare(y.Start) })
+	return month
+}
 
+// with returns the archive with another day.
+func (a archive) with(d *day, since time.Time) archive {
+	month := append(a.monthBefore(d.Start), d.summary())
 	end := d.Start.Add(Day)
 	files := map[string]*file{}
 	maps.Copy(files, a.files)
@@ -99,5 +109,5 @@ func (a archive) with(d *day, since time.Time) archive {
 		files[name] = newFile(document{Since: since, AsOf: end, Days: days}.encode(gzip.DefaultCompression), days)
 	}
 	isOld := func(sums daySums) bool { return end.Sub(sums.start) > recentTime }
-	return archive{files, slices.DeleteFunc(append(slices.Clone(a.recent), sumsOf(d)), isOld)}
+	return archive{files, slices.DeleteFunc(append(slices.Clone(a.recent), sumsOf(d)), isOld), month}
 }
