@@ -178,8 +178,13 @@ func isBooting(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 		return true
 	}
 	n := s.Node(i.Node)
-	hasWork := func(p *snapshot.Pod) bool { return p.Gang != "" } // A node with work has failed, and is not new capacity.
-	return n != nil && !n.Usable && !n.Draining && !n.Cordoned && !DriverFailed(n, s.Now) && !slices.ContainsFunc(n.Pods, hasWork)
+	if n == nil || n.Usable || n.Draining || n.Cordoned || DriverFailed(n, s.Now) {
+		return false
+	}
+	// A node has failed, and is not new capacity, if it has work or has stopped being Ready. While its request is open, it may still be
+	// restarting as part of its set-up.
+	hasWork := slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Gang != "" })
+	return !hasWork && (n.NotReadySince.IsZero() || isRequested(s, i.ID))
 }
 
 // isOverdue reports whether the provision timeout of an instance has passed.
