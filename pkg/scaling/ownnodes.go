@@ -17,7 +17,7 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 			continue
 		}
 		nodes := leastNodes(request, o)
-		if nodes == 0 || p.Limits.exceeded(p.queues, o.Group, nodes) != nil {
+		if more := nodes - p.requested(o); nodes == 0 || more > 0 && p.Limits.exceeded(p.queues, o.Group, more) != nil {
 			continue
 		}
 		waiting := float64(request.MilliGPU) / float64(o.Template.Allocatable.MilliGPU)
@@ -25,6 +25,18 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 		least = min(least, hours*float64(o.Group.Price)/1e6)
 	}
 	return least
+}
+
+// requested returns how many of an offer's nodes were already bought for the gang. The limits have counted them.
+func (p *Purchase) requested(o Offer) (nodes int) {
+	for _, r := range p.Snapshot.CapacityRequests {
+		for _, part := range r.Nodes {
+			if r.Gang == p.gang.ID && part.Group == o.Group.Name {
+				nodes += part.Count
+			}
+		}
+	}
+	return nodes
 }
 
 // WaitWeight converts waiting into money. An hour of waiting for a GPU costs this many times the GPU's hourly price.
