@@ -172,6 +172,8 @@ func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 	switch {
 	case to == r.MaxReplicas && gate == r.ScaleGate:
 		return nil, time.Time{}
+	case to < r.MaxReplicas && slices.ContainsFunc(r.gang.Members, r.isLeaving) && len(r.grant.Bound) > 0:
+		return nil, time.Time{} // The autoscaler would delete a worker that is about to be bound, and not the one that is leaving.
 	case to > r.MaxReplicas && r.now.Before(r.LastScaleDown.Add(stabilization)):
 		return nil, r.LastScaleDown.Add(stabilization)
 	case to < r.MaxReplicas && to >= working && r.now.Before(r.LastScaleUp.Add(stabilization)):
@@ -189,6 +191,8 @@ func (r *resize) setMaxReplicas() (plan.Step, time.Time) {
 		Reason:          r.grant.Reason,
 	}, time.Time{}
 }
+
+func (r *resize) isLeaving(p *snapshot.Pod) bool { return p.Group == r.group.Name && p.Terminating }
 
 // works reports whether Ray's autoscaler counts a pod as a worker that it has not chosen for removal.
 func (r *resize) works(p *snapshot.Pod) bool {

@@ -136,7 +136,7 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 }
 
 // checkGang checks that a gang that has just started has its minimum. A gang that was already running is not checked, because it keeps the
-// minimum that it started with.
+// minimum that it started with. This includes a gang whose pods are being replaced after an interruption.
 func (w *objects) checkGang(b plan.Bind) error {
 	rc := w.rayClusters[types.NamespacedName{Namespace: b.Gang.Namespace, Name: b.Gang.Name}]
 	if b.Gang.Kind != "RayCluster" || rc == nil {
@@ -148,7 +148,7 @@ func (w *objects) checkGang(b plan.Bind) error {
 	}
 	for _, p := range w.pods {
 		if metav1.IsControlledBy(p, rc) && p.Spec.NodeName != "" && !terminated(p) &&
-			p.DeletionTimestamp == nil && !started[string(p.UID)] {
+			(p.DeletionTimestamp == nil || w.isInterrupted(p.Spec.NodeName)) && !started[string(p.UID)] {
 			return nil
 		}
 	}
