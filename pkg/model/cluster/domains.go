@@ -40,6 +40,7 @@ func (d *demand) need() (need amount) {
 // room is what some nodes offer to a demand.
 type room struct {
 	free, most amount // most also includes what suppliers could free.
+	paid       int    // This counts the free slots on nodes that are paid for anyway.
 	whenEmpty  int    // This counts the slots if nothing ran there.
 	forGrowth  int    // This counts the slots for the pods that the gang may get later. See growth.
 	canGrow    bool   // A supplier can add nodes.
@@ -48,7 +49,7 @@ type room struct {
 
 func (r room) plus(o room) room {
 	return room{
-		r.free.plus(o.free), r.most.plus(o.most), r.whenEmpty + o.whenEmpty, r.forGrowth + o.forGrowth,
+		r.free.plus(o.free), r.most.plus(o.most), r.paid + o.paid, r.whenEmpty + o.whenEmpty, r.forGrowth + o.forGrowth,
 		r.canGrow || o.canGrow, r.isHome || o.isHome,
 	}
 }
@@ -108,7 +109,7 @@ func (p *placer) topologyRegions(d demand) (regions []region) {
 }
 
 // sort orders all domains below d. A domain that also has room for the gang's later pods comes before a fuller one, because a required
-// level leaves those pods nowhere else to go.
+// level leaves those pods nowhere else to go. So does a domain whose nodes are paid for anyway.
 func (d *domain) sort(need int, later growth) {
 	rank := func(o *domain) (now, then int) {
 		if later.isAlike {
@@ -119,8 +120,8 @@ func (d *domain) sort(need int, later growth) {
 	slices.SortFunc(d.children, func(a, b *domain) int {
 		aNow, aThen := rank(a)
 		bNow, bThen := rank(b)
-		return cmp.Or(cmp.Compare(bNow, aNow), cmp.Compare(bThen, aThen), cmp.Compare(a.free.slots, b.free.slots),
-			a.free.resources.Compare(b.free.resources), cmp.Compare(a.key, b.key))
+		return cmp.Or(cmp.Compare(bNow, aNow), cmp.Compare(bThen, aThen), cmp.Compare(min(b.paid, need), min(a.paid, need)),
+			cmp.Compare(a.free.slots, b.free.slots), a.free.resources.Compare(b.free.resources), cmp.Compare(a.key, b.key))
 	})
 	for _, child := range d.children {
 		child.sort(need, later)
@@ -208,6 +209,9 @@ func (p *placer) roomOn(n *Node, d demand, later growth) (r room) {
 	if pod := d.pods[0]; !p.search.excludesBucket(pod, n) && (p.explains || slots(pod, n, r.most.resources) > 0) && p.Suits(pod, n.Node) {
 		r.free.slots, r.most.slots = slots(pod, n, r.free.resources), slots(pod, n, r.most.resources)
 		r.whenEmpty = slots(pod, n, n.Allocatable)
+		if n.expense() == paidAnyway {
+			r.paid = r.free.slots
+		}
 	}
 	if later.count > 0 && slots(later.pod, n, r.free.resources) > 0 && p.Suits(later.pod, n.Node) {
 		r.forGrowth = slots(later.pod, n, r.free.resources)
