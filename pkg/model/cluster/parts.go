@@ -25,6 +25,7 @@ func (p *placer) split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint
 		constraint  *snapshot.TopologyConstraint
 		role, class string
 		request     snapshot.Resources
+		pod         *snapshot.Pod
 	}
 	keyOf := func(pod *snapshot.Pod) key {
 		c := pod.Topology
@@ -37,6 +38,9 @@ func (p *placer) split(pods []*snapshot.Pod, parent *snapshot.TopologyConstraint
 		}
 		for c.Parent != parent {
 			c = c.Parent
+		}
+		if p.search.isThorough && isSpread(pod) { // The skew may stay within its limit only if the subgroups take turns.
+			return key{constraint: c, pod: pod}
 		}
 		return key{constraint: c}
 	}
