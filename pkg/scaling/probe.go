@@ -39,11 +39,10 @@ func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 	return awaiting
 }
 
-// refusedPools returns the pools that the purchase uses and whose last launch has failed. External autoscalers are not probed, because they
-// take minutes to answer.
+// refusedPools returns the pools that the purchase uses and whose last launch has failed.
 func (p *Purchase) refusedPools() (pools []pool) {
 	for _, o := range p.Offers {
-		if p.countOf(o) > 0 && len(o.Group.LaunchFailures) > 0 && !o.Group.HidesInstances {
+		if p.countOf(o) > 0 && o.Group.IsProbed() {
 			pools = append(pools, o.pool())
 		}
 	}

@@ -45,7 +45,7 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 	}
 	result := d.try(item, facts.Result{}, strategies...)
 	if result.Holds {
-		recordUnit(d.outcome(item.Gang), item.Unit, result)
+		d.recordUnit(d.outcome(item.Gang), item.Unit, result)
 	}
 	return result.Holds
 }

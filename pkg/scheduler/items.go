@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -104,7 +105,7 @@ func isDecided(o *facts.Outcome, group string) bool {
 }
 
 // recordUnit stores the result of an elastic unit.
-func recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Result) {
+func (d *decision) recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Result) {
 	switch {
 	case result.Reason == plan.Running && !u.Exists():
 		o.PlannedPods += len(u.Pods)
@@ -121,12 +122,19 @@ func recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Result) {
 	}
 	replaceOpen(o, u, u.Next)
 	o.Units, o.Grown = o.Units+1, o.Grown.Add(gang.Sum(u.Pods))
-	if u.Replicas > 0 {
+	if u.Replicas > 0 && (u.Exists() || !slices.ContainsFunc(result.Placed, d.isOnProbe)) {
 		if o.Replicas == nil {
 			o.Replicas = map[string]int{}
 		}
 		o.Replicas[u.Group] += u.Replicas
 	}
+}
+
+// isOnProbe reports whether a pod is placed on a node that has not been launched, and that the cloud refused the last time. Workers are not
+// created for such a node, because they would be deleted again after each refusal.
+func (d *decision) isOnProbe(c snapshot.PlannedChange) bool {
+	g := d.snapshot.NodeGroup(c.Node.Group)
+	return g != nil && c.Node.InstanceID == "" && d.snapshot.Node(c.Node.Name) == nil && g.In(c.Node.Zone).IsProbed()
 }
 
 // replaceOpen replaces an open unit with the next one of its group. If that is nil, the group grows no further.

@@ -36,6 +36,10 @@ const (
 	Throttled            = "Throttled"
 )
 
+// IsProbed reports whether the last launch has failed, so that the next one only finds out whether the cloud still refuses. External
+// autoscalers are not probed, because they take minutes to answer.
+func (g *NodeGroup) IsProbed() bool { return len(g.LaunchFailures) > 0 && !g.HidesInstances }
+
 // In returns a view of the group in one of its Zones. For any other zone, it returns the group itself.
 func (g *NodeGroup) In(zone string) *NodeGroup {
 	for _, z := range g.Zones {
