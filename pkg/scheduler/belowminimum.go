@@ -116,6 +116,7 @@ func (d *decision) replace(o *facts.Outcome) {
 		d.unschedulable = unschedulable
 		return
 	}
+	d.separateEquivalents(started)
 	for _, r := range started {
 		d.record(r.Item, r)
 	}
@@ -124,6 +125,24 @@ func (d *decision) replace(o *facts.Outcome) {
 		Beneficiary: started[0].Item.Gang,
 		Reason:      explain.ForReplacements(started),
 	})
+}
+
+// separateEquivalents must be called before gangs that could not be scheduled get capacity after all. The gangs that were skipped because
+// they are equal to one of them keep its earlier result.
+func (d *decision) separateEquivalents(started []facts.Result) {
+	starts := func(g *gang.Info) bool {
+		return slices.ContainsFunc(started, func(r facts.Result) bool { return r.Item.Gang == g })
+	}
+	for k := range d.equivalents {
+		e := &d.equivalents[k]
+		e.items = slices.DeleteFunc(slices.Clone(e.items), func(item *queue.Item) bool { return starts(item.Gang) })
+		if len(e.items) > 0 && starts(e.to) {
+			next, result := e.items[0], d.outcomes[e.to].Result
+			result.Item = next
+			d.outcome(next.Gang).Result = result
+			e.to, e.items = next.Gang, e.items[1:]
+		}
+	}
 }
 
 // startInPlace places the waiting gangs that can start once a victim is gone. It returns nil if together they use less than the victim
