@@ -231,7 +231,7 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	}
 	placeEach()
 	checkpoint = d.journal.Checkpoint()
-	if more := d.buy(&rest); more.Holds && more.Purchase != nil {
+	if more := d.evictingFinished(d.buy)(&rest); more.Holds && more.Purchase != nil {
 		return more
 	}
 	d.journal.Rollback(checkpoint)

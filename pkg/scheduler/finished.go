@@ -1,9 +1,12 @@
 package scheduler
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -33,6 +36,8 @@ func (d *decision) evictingFinished(find strategy) strategy {
 			return failure(err)
 		case len(victims) > 0 && d.evictsTooMany(before):
 			return facts.Result{}
+		case d.needsNewNodes(item) && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Idle }):
+			return d.evictLater(found, victims) // An idle gang loses nothing if the cloud refuses the nodes.
 		case len(victims) > 0:
 			placed := item
 			if found.Reason != plan.WaitingForPreemption || used[nil] { // It needs new nodes as well.
@@ -45,8 +50,7 @@ func (d *decision) evictingFinished(find strategy) strategy {
 	}
 }
 
-// awaitFreedLimit is the strategy for an item that is within its queue's limits once the finished gangs are gone. If the item also needs
-// new nodes, they are only tried out here and a later decision buys them, because nothing is bought with quota that a victim still uses.
+// awaitFreedLimit is the strategy for an item that is within its queue's limits once the finished and idle gangs are gone.
 func (d *decision) awaitFreedLimit(item *queue.Item) facts.Result {
 	if d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
 		return facts.Result{}
@@ -54,9 +58,11 @@ func (d *decision) awaitFreedLimit(item *queue.Item) facts.Result {
 	if result := d.awaitTerminating(item); result.Holds {
 		return result
 	}
-	defer d.journal.Rollback(d.journal.Checkpoint())
-	if !d.addToPurchase(item).Holds {
+	if d.failed[item.Gang.ID] {
 		return facts.Result{}
 	}
-	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true}
+	if result := d.addToPurchase(item); result.Holds {
+		return result
+	}
+	return facts.Result{} // The status names the limit, because that is the first obstacle.
 }

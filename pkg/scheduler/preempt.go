@@ -75,24 +75,45 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 		len(d.nodes.Upcoming) == 0 && !d.purchaseOf(g).CanBuyAny() {
 		return facts.Result{}
 	}
-	isOnNewNode := func(p *snapshot.Pod) bool { return d.nodes.NodeOf(p).Availability >= cluster.Booting }
 	var victims []*preempt.Victim
-	_, err := d.purchaseOf(g).AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
-		victims, _, err = d.preemption.Evict(preemptorOf(item, s))
-		return victims != nil, err
-	})
+	var err error
+	checkpoint := d.journal.Checkpoint()
+	search := func() {
+		d.journal.Rollback(checkpoint)
+		_, err = d.purchaseOf(g).AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
+			return victims != nil, err
+		})
+	}
+	// The new nodes raise the fair share of other queues too. If that took away the right to the victims, the nodes would be bought in
+	// vain, terminated, and bought again.
+	if search(); slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.Queue != g.Queue }) {
+		d.queues.WithMore(d.nodes.Purchased(), search)
+	}
 	switch {
 	case err != nil:
 		return failure(err)
-	case victims == nil || !slices.ContainsFunc(item.Pods, isOnNewNode):
+	case victims == nil || !d.needsNewNodes(item):
 		return facts.Result{}
 	}
+	return d.evictLater(d.awaitPurchase(item), victims)
+}
+
+// evictLater takes back the evictions for an item that has to wait for nodes. A later decision finds the victims again.
+func (d *decision) evictLater(result facts.Result, victims []*preempt.Victim) facts.Result {
 	for _, v := range victims {
 		d.preemption.Spare(v)
 	}
-	result := d.awaitPurchase(item)
 	result.LaterVictims = victims
 	return result
+}
+
+// needsNewNodes reports whether some pods of an item have been placed on nodes that are not usable yet.
+func (d *decision) needsNewNodes(item *queue.Item) bool {
+	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool {
+		n := d.nodes.NodeOf(p)
+		return n != nil && n.Availability >= cluster.Booting
+	})
 }
 
 // evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before

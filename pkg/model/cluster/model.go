@@ -287,6 +287,16 @@ func (m *Model) AddPurchased(n *snapshot.Node) {
 	})
 }
 
+// Purchased returns the capacity of the nodes that the decision buys.
+func (m *Model) Purchased() (total snapshot.Resources) {
+	for _, b := range m.sorted {
+		if b.availability == Purchased {
+			total = total.Add(b.total)
+		}
+	}
+	return total
+}
+
 // RemoveUpcoming removes the upcoming nodes whose names have a prefix, because they are no longer on their way. The caller must not
 // have placed any pods on them.
 func (m *Model) RemoveUpcoming(prefix string) {
