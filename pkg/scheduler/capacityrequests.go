@@ -62,12 +62,16 @@ func (d *decision) settleRequests() {
 			reserved[b] = d.reserveBoughtNodes(g)
 		}
 	}
+	defer d.unplace(d.placeholdersOfIncomplete(complete))
+	var kept []*cluster.Node
 	for _, b := range complete {
-		d.usePurchase(b)
-		for _, n := range reserved[b] {
-			d.nodes.Unreserve(n)
+		if d.usePurchase(b); d.purchases[b.Gang] != nil { // The gang keeps waiting, so the next gang must not take its nodes either.
+			kept = append(kept, reserved[b]...)
+		} else {
+			d.nodes.Unreserve(reserved[b]...)
 		}
 	}
+	d.nodes.Unreserve(kept...)
 }
 
 func priorityOf(g *gang.Info) int32 {
@@ -263,7 +267,7 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 		}
 	}
 	for _, node := range reserved {
-		d.nodes.Reserve(node, cluster.Reservation{Gang: g, Preempts: d.queues.ByName[g.Queue].MinRuntime == 0})
+		d.nodes.Reserve(node, cluster.Reservation{Gang: g})
 	}
 	return reserved
 }

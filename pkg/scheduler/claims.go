@@ -103,7 +103,12 @@ func (d *decision) satisfyInTurn(turns []turn) {
 			placeholders[t.gang] = d.placeholdersOfGang(t.gang)
 		}
 	}
-	for _, t := range turns {
+	for k, t := range turns {
+		if t.claim == vacated && (k == 0 || turns[k-1].claim != vacated) {
+			for g, placed := range d.placeholdersOfVacated(turns[k:]) {
+				placeholders[g] = slices.Concat(placeholders[g], placed)
+			}
+		}
 		d.unplace(placeholders[t.gang])
 		d.satisfy(t.claim, t.gang)
 		if t.claim < purchased && d.purchases[t.gang.ID] != nil { // The gang has a second turn for the nodes that it bought.

@@ -41,6 +41,11 @@ func (d *decision) scheduleOverHolders(item *queue.Item, earlier facts.Result) f
 		return earlier
 	}
 
+	holds := d.holds
+	d.journal.Record(func() { d.holds = holds })
+	d.holds = slices.DeleteFunc(slices.Clone(holds), func(h hold) bool {
+		return h.item.Unit == nil && slices.Contains(outranked, d.outcome(h.item.Gang))
+	})
 	d.unschedulable = map[podSet]facts.Result{}
 	result := d.schedule(item)
 	if !result.Holds {

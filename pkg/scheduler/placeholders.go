@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -24,6 +25,47 @@ func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
 	}
 	d.placeUnitsOnOwn(g, func(u *gang.Unit) bool { return u.Pods[0].Request.MilliGPU > 0 })
 	return d.nodes.Changes[before:]
+}
+
+// placeholdersOfIncomplete keeps the gangs of complete requests off the usable nodes of gangs that are still waiting for other nodes.
+func (d *decision) placeholdersOfIncomplete(complete []*snapshot.CapacityRequest) (placed []snapshot.PlannedChange) {
+	if len(complete) == 0 {
+		return nil
+	}
+	for _, id := range slices.Sorted(maps.Keys(d.purchases)) {
+		if !slices.ContainsFunc(complete, func(b *snapshot.CapacityRequest) bool { return b.Gang == id }) {
+			placed = append(placed, d.placeholdersOfGang(d.gangs[id])...)
+		}
+	}
+	return placed
+}
+
+// placeholdersOfVacated handles gangs for which others were evicted in different decisions. If the first one chose its nodes freely, it
+// might take the capacity that was vacated for a later one, which would then evict again. In that case, all of them get placeholders on
+// nodes where they fit together.
+func (d *decision) placeholdersOfVacated(turns []turn) map[*gang.Info][]snapshot.PlannedChange {
+	var holds []hold
+	for _, t := range turns {
+		if t.claim != vacated || t.gang.HasMinimum || d.purchases[t.gang.ID] != nil {
+			continue
+		}
+		if item := d.nextItem(t.gang); d.isPermitted(item) {
+			holds = append(holds, hold{item, item.Pods, cluster.Terminating})
+		}
+	}
+	if len(holds) < 2 || !areFew(holds) {
+		return nil
+	}
+	checkpoint, before := d.journal.Checkpoint(), len(d.nodes.Changes)
+	if d.placeInOrder(holds) < 0 || !d.placeTogether(holds) {
+		d.journal.Rollback(checkpoint)
+		return nil
+	}
+	placeholders := map[*gang.Info][]snapshot.PlannedChange{}
+	for _, h := range holds {
+		placeholders[h.item.Gang] = d.nodes.PlacedSince(before, h.item.Gang.ID)
+	}
+	return placeholders
 }
 
 // placeholdersOfLargerUnits puts a gang's later units on the nodes that were bought for it, if their pods are larger than the item's pods.

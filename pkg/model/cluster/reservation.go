@@ -30,15 +30,17 @@ func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
 		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && g.Priority < r.Gang.Priority
 }
 
-// Unreserve ends the reservation of a node.
-func (m *Model) Unreserve(n *Node) {
-	r := n.Reservation
-	n.Reservation = nil
-	m.Reservations--
-	m.journal.Record(func() {
-		n.Reservation = r
-		m.Reservations++
-	})
+// Unreserve ends the reservations of some nodes.
+func (m *Model) Unreserve(nodes ...*Node) {
+	for _, n := range nodes {
+		r := n.Reservation
+		n.Reservation = nil
+		m.Reservations--
+		m.journal.Record(func() {
+			n.Reservation = r
+			m.Reservations++
+		})
+	}
 }
 
 // Reserve keeps capacity of a node for a gang.
