@@ -15,7 +15,7 @@ import (
 //
 // Unlike the other checks, it has to run the real scheduler, which it does through DecideAnew.
 func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
-	if p.Truncated { // A truncated plan depends on how much work the shortcuts have saved.
+	if p.Truncated || p.CutShort { // Such a plan depends on how much work the shortcuts have saved.
 		return nil
 	}
 	if err := j.filters.update(j.World.Objects); err != nil {
@@ -25,6 +25,9 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 		plain := newSeparator(s, j.filters.newClass, isPerNode).snapshot(s)
 		j.filters.Begin(plain)
 		slow := j.DecideAnew(j.filters.Checker, plain)
+		if slow.CutShort {
+			return nil
+		}
 		parts := decidedParts
 		if !isPerNode {
 			parts = slices.Concat(decidedParts, incidentalParts)

@@ -87,6 +87,8 @@ type Model struct {
 
 	// Evaluated counts the nodes that were considered for pods, as a measure of work.
 	Evaluated int64
+	// CutShort is true if a search of this decision has used up its budget for backtracking.
+	CutShort bool
 }
 
 // Node is a node together with its free capacity, which changes in the course of a decision.
@@ -173,7 +175,7 @@ type Upcoming struct {
 // Update brings the model up to date with a snapshot. Nodes that are the same value as in the previous snapshot are not reindexed.
 func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	before := m.snapshot
-	m.snapshot, m.Evaluated, m.repairWork, m.answers = s, 0, 0, answers{}
+	m.snapshot, m.Evaluated, m.CutShort, m.repairWork, m.answers = s, 0, false, 0, answers{}
 	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
 		n *snapshot.Node,
 	) {

@@ -73,15 +73,16 @@ func (p *placer) nextRound() bool {
 }
 
 // hasBudget reports whether the search may make another attempt.
-func (p *placer) hasBudget(succeeded bool) bool {
-	work := p.Evaluated - p.work
-	switch {
+func (p *placer) hasBudget(succeeded bool) (has bool) {
+	switch work := p.Evaluated - p.work; {
 	case p.err != nil || p.isShortOfTime():
-		return false
 	case succeeded:
-		return work < maxImprovementWork
+		has = work < maxImprovementWork
+	default:
+		has = work < minRepairWork || work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
 	}
-	return work < minRepairWork || work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
+	p.CutShort = p.CutShort || !has
+	return has
 }
 
 // attempt places all pods, and returns what the suppliers charge for that.

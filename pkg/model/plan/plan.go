@@ -54,6 +54,8 @@ type Plan struct {
 
 	// Evaluated is how many nodes and victims the decision looked at.
 	Evaluated int64 `json:"-"`
+	// CutShort is true if a search has stopped backtracking because of its own budget, so that it may have missed a placement.
+	CutShort bool `json:"-"`
 	// Truncated is true if the decision used up snapshot.Snapshot.WorkBudget. The remaining gangs were then placed only on free
 	// capacity.
 	Truncated bool `json:"truncated,omitempty"`
