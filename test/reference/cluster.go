@@ -148,11 +148,15 @@ func (c *cluster) readNodes() {
 		for _, i := range g.Instances {
 			if i.Node == "" {
 				n := templateNode(g, cmp.Or(i.Zone, g.Zone), i.ID)
-				n.instance, n.booting = i, true
+				n.instance, n.booting, n.mayHaveAnyDriver = i, true, !c.hasUsableNode(g)
 				c.nodes = append(c.nodes, n)
 			}
 		}
 	}
+}
+
+func (c *cluster) hasUsableNode(g *simulate.Group) bool {
+	return slices.ContainsFunc(c.nodes, func(n *node) bool { return n.group == g && n.usable && !n.booting })
 }
 
 // newNode returns a node that has the given number of GPUs from a DRA driver. The filters see these GPUs as an extended resource, because

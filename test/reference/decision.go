@@ -195,7 +195,16 @@ func (d *decision) checkPurchases() {
 		if g == nil {
 			continue
 		}
-		if p, ok := d.place(d.everythingHeld()); ok && len(g.wanted()) > 0 {
+		q := d.everythingHeld()
+		for _, e := range d.evictions {
+			if e.relocates || len(e.pods) < len(e.gang.running()) { // A resize does not say whether the workers are only moved.
+				q.pods = append(q.pods, without(e.pods, q.pods)...)
+			}
+		}
+		if allows := q.allows; g.runtime > 0 { // Its own nodes may cost less than keeping billed ones running until it ends.
+			q.allows = func(p *pod, n *node) bool { return allows(p, n) && (p.role.gang != g || p.needs.gpu == 0 || !n.isBilled()) }
+		}
+		if p, ok := d.place(q); ok && len(g.wanted()) > 0 {
 			d.violated(NoWaste, "nodes are bought although the gang fits", "%s: %s", g, p)
 		}
 		if _, ok := d.place(question{pods: g.minimum(), buyer: g, allows: func(*pod, *node) bool { return true }}); !ok {
@@ -204,37 +213,46 @@ func (d *decision) checkPurchases() {
 	}
 }
 
-// checkFitsWith reports a violation if a gang's minimum does not fit even in an empty cluster with the requested nodes added.
+// checkFitsWith reports a violation if a gang's minimum does not fit even in an empty cluster with the requested nodes added. The gang may
+// count on the capacity that earlier gangs leave on their new nodes, but it need not foresee the nodes of later gangs. The plan does not
+// say which gangs came first, so every combination of the other requests is tried.
 func (d *decision) checkFitsWith(g *gang, request plan.CreateCapacityRequest) {
+	combinations := [][]plan.RequestedNodes{request.Purchases}
+	for _, step := range d.plan.Steps {
+		if other, is := step.(plan.CreateCapacityRequest); is && other.Request != request.Request {
+			for _, parts := range combinations {
+				combinations = append(combinations, slices.Concat(parts, other.Purchases))
+			}
+		}
+	}
+	if !slices.ContainsFunc(combinations, func(parts []plan.RequestedNodes) bool { return d.fitsWith(g, parts) }) {
+		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
+	}
+}
+
+func (d *decision) fitsWith(g *gang, parts []plan.RequestedNodes) bool {
 	larger := *d.cluster
 	larger.nodes = slices.Clone(d.nodes)
-	var parts []plan.RequestedNodes
-	for _, step := range d.plan.Steps { // A gang may also count on capacity that other gangs leave on their new nodes.
-		other, _ := step.(plan.CreateCapacityRequest)
-		parts = append(parts, other.Purchases...)
-	}
 	for at, part := range parts {
 		group := d.world.Groups[part.Group]
 		for k := range part.Count {
-			zone := part.Zone
-			if zone == "" {
-				zone = group.Zone
-			}
-			n := templateNode(group, zone, fmt.Sprintf("requested-%d-%d", at, k))
-			n.booting = true
-			n.mayHaveAnyDriver = !slices.ContainsFunc(d.nodes, func(o *node) bool { return o.group == group && o.usable && !o.booting })
+			n := templateNode(group, cmp.Or(part.Zone, group.Zone), fmt.Sprintf("requested-%d-%d", at, k))
+			n.booting, n.mayHaveAnyDriver = true, !d.hasUsableNode(group)
 			larger.nodes = append(larger.nodes, n)
 		}
 	}
 	// Pods that do not exist yet may lose their gates as soon as they are created.
 	q := question{pods: g.minimum(), allows: func(*pod, *node) bool { return true }, liftsGates: true}
 	if _, ok := larger.place(q); ok {
-		return
+		return true
 	}
-	q.pods, q.staying = g.missing(), g.running() // Its running pods may be on a node that takes no new ones.
-	if _, ok := larger.place(q); !ok {
-		d.violated(NoWaste, "nodes are bought for a gang that cannot run", "%s does not fit with %s", g, request.Nodes())
-	}
+	// Its running pods may be on a node that takes no new ones, and a spread or an affinity may depend on the pods of other gangs.
+	q.pods = g.missing()
+	return slices.ContainsFunc([][]*pod{g.running(), d.running}, func(staying []*pod) bool {
+		q.staying = staying
+		_, ok := larger.place(q)
+		return ok
+	})
 }
 
 // checkBinds reports a violation if an empty, billed node gets work although there is room on nodes that are paid for anyway.
@@ -248,6 +266,9 @@ func (d *decision) checkBinds() {
 		q.allows = func(p *pod, n *node) bool {
 			if d.nodeOf(p) == nil && d.couldBeTerminated(n) { // Nothing is gained if a waiting pod keeps such a node running instead.
 				return false
+			}
+			if d.nodeOf(p) == nil && p.role.gang == a.pod.role.gang && p.needs.gpu > 0 && n.zone() != a.node.zone() {
+				return false // The gang's later pods prefer the same zone too.
 			}
 			if d.nodeOf(p) != a.node || p.role.gang != a.pod.role.gang {
 				return cmp.Or(d.nodeOf(p), n) == n && !n.booting
@@ -265,9 +286,5 @@ func (d *decision) checkBinds() {
 
 // couldBeTerminated reports whether a node is billed, empty and not needed for a minimum, a buffer or an open request.
 func (d *decision) couldBeTerminated(n *node) bool {
-	var now placement
-	for _, p := range d.running {
-		now = append(now, assignment{pod: p, node: p.node})
-	}
-	return n.isBilled() && len(d.plan.Buffers) == 0 && len(d.world.OpenRequests()) == 0 && !slices.Contains(d.keptNodes(now), n)
+	return n.isBilled() && len(d.plan.Buffers) == 0 && len(d.world.OpenRequests()) == 0 && !slices.Contains(d.keptNodes(placesOf(d.running)), n)
 }

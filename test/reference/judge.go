@@ -179,7 +179,11 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 }
 
 func (j *Judge) hasJustRefused(g *snapshot.NodeGroup) bool {
-	return slices.ContainsFunc(g.LaunchFailures, func(f snapshot.LaunchFailure) bool { return j.World.Now.Sub(f.Last) < time.Hour })
+	failures := slices.Clone(g.LaunchFailures)
+	for _, z := range g.Zones {
+		failures = append(failures, z.LaunchFailures...)
+	}
+	return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return j.World.Now.Sub(f.Last) < time.Hour })
 }
 
 // CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.

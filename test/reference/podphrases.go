@@ -54,7 +54,8 @@ var podPhrases = []phrase{
 				}
 			}
 		}
-		if isShared || len(s.gang.missing()) == 0 { // The status may be about one elastic unit, and others have victims too.
+		hasMinimum := !slices.ContainsFunc(s.gang.missing(), func(p *pod) bool { return s.nodeOf(p) == nil })
+		if isShared || hasMinimum { // The status may be about one elastic unit, and others have victims too.
 			isBetween(s, 1, 1, len(evicted))
 		} else {
 			isOneOf(s, 1, len(evicted))

@@ -12,6 +12,10 @@ type question struct {
 	// staying has the pods that keep their places.
 	staying []*pod
 
+	// evicted has the pods that leave for the sake of the pods. They still count against the scaling limits, because nothing is evicted in
+	// order to buy.
+	evicted []*pod
+
 	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
 	allows func(*pod, *node) bool
 	// buyer is the gang within whose limits nodes may be bought. If it is nil, no nodes may be bought.
@@ -73,21 +77,39 @@ func (c *cluster) place(q question) (placement, bool) {
 
 // placeBeyondLimits answers a question as if queues had no limits.
 func (c *cluster) placeBeyondLimits(q question) (placement, bool) {
-	s := &search{cluster: c, question: q, failed: map[string]bool{}}
-	for _, p := range q.staying {
-		s.placed = append(s.placed, assignment{p, p.node, p.sharedGPU})
-	}
+	s := &search{cluster: c, question: q, placed: placesOf(q.staying), failed: map[string]bool{}}
 	if !s.placeAll(q.pods) {
 		return nil, false
 	}
 	return s.answer(), true
 }
 
+// placesOf returns where some running pods are.
+func placesOf(running []*pod) (places placement) {
+	for _, p := range running {
+		places = append(places, assignment{p, p.node, p.sharedGPU})
+	}
+	return places
+}
+
+// fitsWhenBooted reports whether the pods also fit if all new nodes of the answer exist from the start. The search adds them one by one, so
+// a topology spread has not counted the domains of the later ones.
+func (s *search) fitsWhenBooted() bool {
+	added := s.placed.newNodes()
+	if len(added) == 0 || !slices.ContainsFunc(s.pods, (*pod).dependsOnOrder) {
+		return true
+	}
+	booted, q := *s.cluster, s.question
+	booted.nodes, q.buyer = slices.Concat(s.nodes, added), nil
+	_, ok := booted.placeBeyondLimits(q)
+	return ok
+}
+
 func (s *search) answer() placement { return s.placed[len(s.staying):] }
 
 func (s *search) placeAll(pods []*pod) bool {
 	if len(pods) == 0 {
-		return s.mayBuy(s.buyer, s.placed)
+		return s.buyer == nil || s.mayBuy(s.buyer, slices.Concat(s.placed, placesOf(s.evicted))) && s.fitsWhenBooted()
 	}
 	state := s.state()
 	if s.failed[state] {

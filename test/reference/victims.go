@@ -127,7 +127,7 @@ func (w way) String() string {
 func (c *cluster) withEvictions(q question, sets [][]victim) (way, bool) {
 	staying := q.staying
 	for _, set := range sets {
-		q.staying = without(staying, podsOf(set))
+		q.staying, q.evicted = without(staying, podsOf(set)), podsOf(set)
 		if p, ok := c.place(q); ok {
 			return way{p, podsOf(set)}, true
 		}
