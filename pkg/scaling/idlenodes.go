@@ -9,7 +9,8 @@ import (
 )
 
 // IdleNodesToTerminate returns the steps that terminate idle and broken instances. It also returns when the next termination is due, or
-// zero if none will become due by itself. inUse reports whether the decision uses a node, given its name or instance ID.
+// zero if none will become due by itself. inUse reports whether the decision uses a node, given its name or instance ID. notable may
+// leave out the nodes that just work.
 //
 // A node is terminated when it has been idle for its group's scaleDownAfterIdle. An instance that never became a usable node is terminated
 // after the provision timeout. An empty node that the cloud is about to interrupt is terminated at once.
@@ -18,9 +19,9 @@ import (
 //
 // Nodes that belong to another autoscaler are left for it to terminate. No node is terminated while the cloud updates its group, because
 // the cloud launches new nodes, waits until they are ready, and only then drains the old ones.
-func IdleNodesToTerminate(s *snapshot.Snapshot, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
+func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
 	notWorking := map[string]bool{} // These nodes are few, and listing them saves a lookup for each instance.
-	for _, n := range s.Nodes {
+	for _, n := range notable {
 		if !n.Usable || !n.IdleSince.IsZero() || n.Interruption != "" || n.DriverError != "" {
 			notWorking[n.Name] = true
 		}

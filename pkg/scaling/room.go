@@ -27,9 +27,10 @@ type EmptyNode struct {
 
 // EmptyNodes returns the nodes that could be terminated to make room. It leaves out reserved instances, which are paid for anyway, and the
 // nodes that the decision uses for gangs. inUse reports the latter, given a node name or an instance ID.
-func EmptyNodes(s *snapshot.Snapshot, inUse func(name string) bool) (nodes []EmptyNode) {
+func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
+	s := m.Snapshot
 	idle := map[string]*snapshot.Node{} // These nodes are few, and listing them saves a lookup for each instance.
-	for _, n := range s.Nodes {
+	for _, n := range m.Nodes.Notable {
 		if !n.IdleSince.IsZero() {
 			idle[n.Name] = n
 		}

@@ -110,7 +110,7 @@ func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
 // retryOnRejected returns the earliest time at which the pods can be tried again on a node whose kubelet recently rejected similar pods. It
 // returns zero if no such node has room for them.
 func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
-	for _, n := range d.snapshot.Nodes {
+	for _, n := range d.nodes.Notable {
 		node := d.nodes.ByName[n.Name]
 		if len(n.KubeletRejections) == 0 || node == nil {
 			continue

@@ -189,7 +189,7 @@ func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
 // work can still be saved. It also evicts the users of shared GPUs that the kubelet may allocate to other pods. Pods of other schedulers
 // are left alone.
 func (d *decision) evictInterrupted() {
-	for _, n := range d.snapshot.Nodes {
+	for _, n := range d.nodes.Notable {
 		if n.Interruption != "" || len(n.UnheldGPUs) > 0 {
 			d.evictInterruptedFrom(n)
 		}

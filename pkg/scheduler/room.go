@@ -58,7 +58,7 @@ func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling
 		return nil, scaling.Room{}
 	}
 	used := d.usedNodes()
-	empty := scaling.EmptyNodes(d.snapshot, func(name string) bool { return used[name] })
+	empty := d.market.EmptyNodes(func(name string) bool { return used[name] })
 	if len(empty) == 0 {
 		return nil, scaling.Room{}
 	}

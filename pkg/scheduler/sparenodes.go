@@ -22,7 +22,7 @@ func (d *decision) keepOrTerminateNodes() {
 	room := d.makeRoom()
 	spare := d.keepSpareCapacity()
 	d.plan.Buffers, d.plan.KeptFor = spare.buffers, spare.keptFor
-	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, func(name string) bool {
+	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, d.nodes.Notable, func(name string) bool {
 		return spare.kept[name] || room.Needed[name]
 	})
 	d.requeueAt(next)

@@ -39,6 +39,9 @@ const (
 type Model struct {
 	// ByName holds the usable nodes.
 	ByName map[string]*Node
+	// Notable holds the nodes for which JustWorks is false, sorted by name. Reading only these saves each decision several passes over
+	// all nodes.
+	Notable []*snapshot.Node
 	// Upcoming holds the nodes that are booting or that this decision buys.
 	Upcoming []*Node
 	// Total is the capacity of the usable and the booting nodes, before the decision buys any.
@@ -176,12 +179,19 @@ type Upcoming struct {
 func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	before := m.snapshot
 	m.snapshot, m.Evaluated, m.CutShort, m.repairWork, m.answers = s, 0, false, 0, answers{}
-	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, m.remove, func(
-		n *snapshot.Node,
-	) {
+	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, func(n *snapshot.Node) {
+		m.remove(n)
+		if at, found := m.notableIndex(n); found {
+			m.Notable = slices.Delete(m.Notable, at, at+1)
+		}
+	}, func(n *snapshot.Node) {
 		defer n.BlamePanic()
 		if n.Usable && !n.Draining {
 			m.ByName[n.Name] = m.add(&Node{Node: n})
+		}
+		if !n.JustWorks() {
+			at, _ := m.notableIndex(n)
+			m.Notable = slices.Insert(m.Notable, at, n)
 		}
 	})
 	m.updateReserved(before)
@@ -203,7 +213,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	clear(m.diagnoses)
 	clear(m.surveys)
 	m.unusable, m.Ending = m.unusable[:0], m.Ending[:0]
-	for _, n := range s.Nodes {
+	for _, n := range m.Notable {
 		if !n.DrainAt.IsZero() {
 			m.Ending = append(m.Ending, n)
 		}
@@ -212,6 +222,10 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 		}
 	}
 	m.isUnusableDrained = slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return capacityOf(n).terminatingPods > 0 })
+}
+
+func (m *Model) notableIndex(n *snapshot.Node) (at int, found bool) {
+	return slices.BinarySearchFunc(m.Notable, n.Name, func(o *snapshot.Node, name string) int { return strings.Compare(o.Name, name) })
 }
 
 // HasTerminatingPods reports whether waiting for pods to terminate may help another pod. The pods of an unusable node free no capacity,

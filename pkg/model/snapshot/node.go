@@ -79,6 +79,13 @@ type Node struct {
 	Object *corev1.Node // Object is only for the fit check, and must not be modified.
 }
 
+// JustWorks reports whether a node is usable and runs work, and nothing is wrong with it or planned for it. In a busy cluster, that is true
+// for nearly all nodes.
+func (n *Node) JustWorks() bool {
+	return n.Usable && !n.Draining && n.IdleSince.IsZero() && n.Interruption == "" && n.DriverError == "" && n.AwaitedUntil.IsZero() &&
+		n.DrainAt.IsZero() && len(n.UnhealthyGPUs)+len(n.UnheldGPUs)+len(n.KubeletRejections) == 0
+}
+
 // UnhealthyGPUs is the Interruption of a node that is replaced because it has unhealthy GPUs.
 const UnhealthyGPUs = "unhealthy-gpus"
 
