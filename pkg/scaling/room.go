@@ -96,7 +96,8 @@ func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool
 
 // KeepRoom counts the nodes for some pods against the limits while the cloud refuses to launch them. Otherwise, a CapacityBuffer would fill
 // the room during each back-off, only to have its new nodes terminated afterwards. The purchase must be empty, and is only tried out.
-func (p *Purchase) KeepRoom(pods []*snapshot.Pod) {
+// KeepRoom reports whether there was room.
+func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
 	p.offers = slices.Clone(p.offers)
 	for k := range p.offers {
 		if p.offers[k].Unavailable == BackingOff {
@@ -108,6 +109,7 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) {
 	orders, _ := p.Orders()
 	p.Journal.Rollback(checkpoint)
 	p.charge(orders)
+	return len(orders) > 0
 }
 
 // tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again

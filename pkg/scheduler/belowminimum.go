@@ -92,8 +92,7 @@ func (d *decision) holdForRestart(g *gang.Info) bool {
 	o := d.outcome(again)
 	defer delete(d.outcomes, again)
 	if d.market != nil {
-		o.Purchase = d.newPurchase(again)
-		o.Purchase.Hypothetical = true
+		o.Purchase = d.trialPurchase(again)
 	}
 	return d.try(item, facts.Result{}, d.awaitTerminating, d.awaitBooting, d.addToPurchase).Holds
 }

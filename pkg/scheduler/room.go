@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // makeRoom makes spare capacity give way to gangs that are waiting for new nodes. Spare capacity is only bought after all gangs have had
@@ -18,12 +20,28 @@ func (d *decision) makeRoom() scaling.Room {
 	helped, room := d.roomForFirst(waiting)
 	if d.buysSpareCapacity() {
 		for _, r := range waiting {
-			if r != helped && r.Unavailable.Offer != nil && !d.outOfBudget() {
-				d.trialPurchase(r).KeepRoom(r.Item.Pods)
+			if r != helped && r.Unavailable.Offer != nil {
+				d.keepRoomFor(r.Item)
 			}
 		}
 	}
 	return room
+}
+
+// keepRoomFor keeps room within the scaling limits for an item whose nodes the cloud refuses, and for the gangs that were skipped because
+// they are equal to it.
+func (d *decision) keepRoomFor(first *queue.Item) {
+	items := []*queue.Item{first}
+	for _, e := range d.equivalents {
+		if e.to == first.Gang {
+			items = append(items, e.items...)
+		}
+	}
+	for _, item := range items {
+		if d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(item.Pods) {
+			return
+		}
+	}
 }
 
 // unavailable returns the results for the items that are waiting because no nodes can be bought for them. Minimums come before elastic
@@ -72,17 +90,17 @@ func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling
 		if d.outOfBudget() {
 			break
 		}
-		if room, ok := d.trialPurchase(r).MakeRoom(r.Item.Pods, empty); ok {
+		if room, ok := d.trialPurchase(r.Item.Gang).MakeRoom(r.Item.Pods, empty); ok {
 			return r, room
 		}
 	}
 	return nil, scaling.Room{}
 }
 
-// trialPurchase returns an empty purchase for a result's gang. The purchase is only tried out, and never made.
-func (d *decision) trialPurchase(r *facts.Result) *scaling.Purchase {
-	d.current = r.Item.Gang.Gang
-	p := d.newPurchase(r.Item.Gang)
+// trialPurchase returns an empty purchase for a gang. The purchase is only tried out, and never made.
+func (d *decision) trialPurchase(g *gang.Info) *scaling.Purchase {
+	d.current = g.Gang
+	p := d.newPurchase(g)
 	p.Hypothetical = true
 	return p
 }

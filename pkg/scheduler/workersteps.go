@@ -184,8 +184,7 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	possible := *o // Work on a copy, so that a trial purchase does not become the gang's real one.
 	if d.market != nil {
-		possible.Purchase = d.newPurchase(o.Info)
-		possible.Purchase.Hypothetical = true
+		possible.Purchase = d.trialPurchase(o.Info)
 	}
 	d.outcomes[o.Info] = &possible
 	defer func() { d.outcomes[o.Info] = o }()
