@@ -54,15 +54,22 @@ func areFew(holds []hold) bool {
 	return true
 }
 
+// movableHolds returns the holds whose pods may be placed again, or nil if they are too many. Pods that are being relocated keep the nodes
+// that were planned for them.
+func (d *decision) movableHolds() []hold {
+	if !areFew(d.holds) {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(d.holds), func(h hold) bool { return d.claimOf(h.item.Gang) == relocated })
+}
+
 // moveHolds is the strategy for an item that fits on free or terminating capacity if the pods that other gangs have not bound yet go to
 // other nodes.
 func (d *decision) moveHolds(item *queue.Item) facts.Result {
-	if len(d.holds) == 0 || item.Request.MilliGPU > d.nodes.GPUsFreeSoon || !areFew(d.holds) || d.outOfBudget() {
+	if len(d.holds) == 0 || item.Request.MilliGPU > d.nodes.GPUsFreeSoon || d.outOfBudget() {
 		return facts.Result{}
 	}
-	others := slices.DeleteFunc(slices.Clone(d.holds), func(h hold) bool {
-		return h.item.Gang == item.Gang || d.claimOf(h.item.Gang) == relocated
-	})
+	others := slices.DeleteFunc(d.movableHolds(), func(h hold) bool { return h.item.Gang == item.Gang })
 	if len(others) == 0 {
 		return facts.Result{}
 	}
@@ -85,7 +92,9 @@ func (d *decision) moveHolds(item *queue.Item) facts.Result {
 func (d *decision) release(holds []hold) {
 	for _, h := range holds {
 		for _, p := range h.pods {
-			d.nodes.Unplace(p, d.nodes.NodeOf(p))
+			if n := d.nodes.NodeOf(p); n != nil {
+				d.nodes.Unplace(p, n)
+			}
 		}
 	}
 }

@@ -16,8 +16,8 @@ func (d *decision) spareVictims() {
 	if len(d.evictions) < 2 {
 		return
 	}
-	waiting := slices.DeleteFunc(slices.Clone(d.holds), func(h hold) bool { return h.upTo != cluster.Terminating })
-	if len(waiting) < 2 || !areFew(waiting) {
+	waiting := d.movableHolds()
+	if len(waiting) < 2 {
 		return
 	}
 	for _, e := range slices.Clone(d.evictions) {
@@ -54,4 +54,15 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 		return d.nodes.ByName[p.Node] != nil && d.nodes.ByName[p.Node].IsOvercommitted()
 	})
 	return !isNeeded && d.placeTogether(waiting)
+}
+
+// buysInVain reports whether the pods of a gang's purchase now fit without it, as they may after evictions for other gangs.
+func (d *decision) buysInVain(o *facts.Outcome) bool {
+	if o.Purchase == nil || o.Purchase.OwnNodes || len(d.evictions) == 0 || o.Purchase.Pods() == nil {
+		return false
+	}
+	defer d.journal.Rollback(d.journal.Checkpoint())
+	holds := append(d.movableHolds(), hold{&queue.Item{Gang: o.Info}, o.Purchase.Pods(), cluster.Booting})
+	d.release(holds)
+	return d.placeTogether(holds)
 }
