@@ -64,6 +64,7 @@ type search struct {
 	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
 	spent      wait        // The victims so far require this wait.
 	hasRegrets bool        // Other victims might have led further.
+	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
 	// Teams within their quota lose work only if no team above its quota has work whose eviction would help. Each choice of victims is
@@ -90,19 +91,25 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	if !s.mayEvictAny() {
 		return nil, nil, nil
 	}
-	checkpoint := c.Journal.Checkpoint()
-	ok := p.Relocate || s.evictForLimits()
-	if ok {
-		search := p.Search
-		search.Suppliers, search.Finish = append(slices.Clip(search.Suppliers), s), s.finish
-		s.Search.Suppliers = nil
-		ok, err = c.Nodes.Place(p.Pods, search)
-	}
-	if !ok {
+	search := p.Search
+	search.Suppliers, search.Finish = append(slices.Clip(search.Suppliers), s), s.finish
+	s.Search.Suppliers = nil
+	for checkpoint := c.Journal.Checkpoint(); ; s.hasRegrets = false {
+		ok := p.Relocate || s.evictForLimits()
+		forLimits := s.victims
+		if ok {
+			ok, err = c.Nodes.Place(p.Pods, search)
+		}
+		if ok {
+			return s.victims, s.protected, nil
+		}
 		c.Journal.Rollback(checkpoint)
-		return nil, s.protected, err
+		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
+		if err != nil || !s.hasRegrets || len(forLimits) == 0 || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
+			return nil, s.protected, err
+		}
+		s.passedOver = append(s.passedOver, forLimits[0])
 	}
-	return s.victims, s.protected, nil
 }
 
 // finish completes a placement of all pods, or rejects it.
@@ -156,7 +163,8 @@ func (s *search) evictForLimits() bool {
 // the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
 func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	helps := func(v *Victim) bool {
-		return !exceeded.Quota && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
+		return !exceeded.Quota && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue) &&
+			!slices.ContainsFunc(s.passedOver, v.isSame)
 	}
 	for range s.rounds {
 		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
