@@ -110,8 +110,8 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 		func(v *Victim) bool {
 			short := contested
 			switch {
-			case v.Request.MilliGPU > 0: // Free GPUs are of no use to the pod while the victim holds the CPUs beside them.
-				short.MilliGPU = p.Request.MilliGPU
+			case v.Request.MilliGPU > 0: // Free GPUs are of no use to the gang while the victim holds the CPUs that it also needs.
+				short.MilliGPU = s.Request.MilliGPU
 			case isShort: // It may hold the CPUs or the memory that the pod needs beside the GPUs.
 				short.MilliGPU = 0
 			}
