@@ -79,7 +79,8 @@ func (d *decision) isHolding(g *gang) bool {
 	if status == nil {
 		return false
 	}
-	return slices.Contains([]plan.Reason{
+	awaitsTerminating := status.Reason == plan.WaitingForQuota && status.Obstacle.Limit.Queue == ""
+	return awaitsTerminating || slices.Contains([]plan.Reason{
 		plan.Running, plan.GangIncomplete, plan.WaitingForPreemption, plan.WaitingForNodes, plan.WaitingForVolumes,
 	}, status.Reason) || slices.ContainsFunc(d.plan.Reservations, func(r plan.Reservation) bool { return g.is(r.Gang) })
 }
@@ -202,10 +203,15 @@ func (d *decision) checkPurchases() {
 			}
 		}
 		if allows := q.allows; g.runtime > 0 { // Its own nodes may cost less than keeping billed ones running until it ends.
-			q.allows = func(p *pod, n *node) bool { return allows(p, n) && (p.role.gang != g || p.needs.gpu == 0 || !n.isBilled()) }
+			q.allows = func(p *pod, n *node) bool {
+				return allows(p, n) && (p.role.gang != g || p.needs.gpu == 0 || !n.isBilled())
+			}
 		}
 		if p, ok := d.place(q); ok && len(g.wanted()) > 0 {
 			d.violated(NoWaste, "nodes are bought although the gang fits", "%s: %s", g, p)
+		}
+		if slices.ContainsFunc(d.world.Decided().NodeGroups, hasJustRefused(d.world.Now)) {
+			continue // The gang may count on the purchases of others, which are postponed until its own has shown that the cloud delivers.
 		}
 		if _, ok := d.place(question{pods: g.minimum(), buyer: g, allows: func(*pod, *node) bool { return true }}); !ok {
 			d.checkFitsWith(g, request)

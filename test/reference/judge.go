@@ -68,6 +68,9 @@ type Judge struct {
 
 	// Violations has everything that was found so far.
 	Violations []Violation
+	// Compared counts the plans that were compared with a decision without shortcuts. NotCompared counts the plans for which that was
+	// impossible, because a search ran out of budget.
+	Compared, NotCompared int
 
 	filters filters
 	changes int
@@ -114,7 +117,9 @@ func (j *Judge) Check(p *plan.Plan) error {
 	return err
 }
 
-func (j *Judge) looksFor(p Property) bool { return j.Only == "" || strings.HasPrefix(j.Only, string(p)) }
+func (j *Judge) looksFor(p Property) bool {
+	return j.Only == "" || strings.HasPrefix(j.Only, string(p))
+}
 
 // isSampled reports whether a plan gets the slowest checks. Every plan that binds or evicts pods gets them. The other plans mostly repeat
 // themselves while time passes, so only the first, second, fourth, eighth and so on of each kind are checked.
@@ -148,7 +153,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 			j.changes++
 		case plan.SetMaxReplicas:
 			// While the cloud refuses, each retry lifts the cap of Ray's autoscaler, and the next refusal lowers it again.
-			if step.To < step.From && !slices.ContainsFunc(j.World.Decided().NodeGroups, j.hasJustRefused) {
+			if step.To < step.From && !slices.ContainsFunc(j.World.Decided().NodeGroups, hasJustRefused(j.World.Now)) {
 				j.changes++
 			}
 		}
@@ -178,12 +183,15 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	return nil
 }
 
-func (j *Judge) hasJustRefused(g *snapshot.NodeGroup) bool {
-	failures := slices.Clone(g.LaunchFailures)
-	for _, z := range g.Zones {
-		failures = append(failures, z.LaunchFailures...)
+// hasJustRefused returns a function that reports whether a node group has refused a launch in any zone during the last hour.
+func hasJustRefused(now time.Time) func(*snapshot.NodeGroup) bool {
+	return func(g *snapshot.NodeGroup) bool {
+		failures := slices.Clone(g.LaunchFailures)
+		for _, z := range g.Zones {
+			failures = append(failures, z.LaunchFailures...)
+		}
+		return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return now.Sub(f.Last) < time.Hour })
 	}
-	return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return j.World.Now.Sub(f.Last) < time.Hour })
 }
 
 // CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.

@@ -16,6 +16,7 @@ import (
 // Unlike the other checks, it has to run the real scheduler, which it does through DecideAnew.
 func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 	if p.Truncated || p.CutShort { // Such a plan depends on how much work the shortcuts have saved.
+		j.NotCompared++
 		return nil
 	}
 	if err := j.filters.update(j.World.Objects); err != nil {
@@ -26,6 +27,7 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 		j.filters.Begin(plain)
 		slow := j.DecideAnew(j.filters.Checker, plain)
 		if slow.CutShort {
+			j.NotCompared++
 			return nil
 		}
 		parts := decidedParts
@@ -40,6 +42,7 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 			}
 		}
 	}
+	j.Compared++
 	return nil
 }
 

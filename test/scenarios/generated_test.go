@@ -28,6 +28,9 @@ var (
 // clustersWithAllPhrases is how many of the first clusters it takes for each phrase that the reference knows to occur.
 const clustersWithAllPhrases = 400
 
+// compared and notCompared add up the fields of the same names of all judges.
+var compared, notCompared atomic.Int64
+
 // TestGeneratedClusters lets the reference judge generated clusters. It prints a failing cluster as a scenario file,
 // after making it as small as possible.
 func TestGeneratedClusters(t *testing.T) {
@@ -44,6 +47,10 @@ func TestGeneratedClusters(t *testing.T) {
 	}
 	var judged atomic.Int64
 	t.Cleanup(func() {
+		t.Logf("%d plans were compared with a decision without shortcuts, and %d had run out of budget", compared.Load(), notCompared.Load())
+		if judged.Load() >= clustersWithAllPhrases && notCompared.Load()*20 > compared.Load() {
+			t.Error("too many searches in these small clusters run out of budget")
+		}
 		if unseen := reference.UnseenPhrases(); len(unseen) > 0 && *generatedFrom == 1 && judged.Load() >= clustersWithAllPhrases {
 			t.Errorf("no status has these phrases any more, so adapt them in test/reference:\n%s", strings.Join(unseen, "\n"))
 		}
@@ -89,6 +96,8 @@ func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found 
 	if err != nil && !errors.Is(err, reference.ErrNoRest) && !errors.Is(err, reference.ErrFound) {
 		found["no event or invariant fails"] = err.Error()
 	}
+	compared.Add(int64(s.judge.Compared))
+	notCompared.Add(int64(s.judge.NotCompared))
 	for _, v := range slices.Backward(s.violations()) {
 		found[v.Name()] = v.String()
 	}
