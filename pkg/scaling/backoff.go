@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"math"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -25,6 +26,9 @@ const (
 	interruptionPause = 10 * time.Minute
 	// reservedPause is the pause after the cloud has refused a launch that the free reserved instances should have covered.
 	reservedPause = time.Minute
+	// returnTime is how long capmgr waits for terminated instances to return to their pool. It is an estimate, and a wrong one costs only a
+	// refused launch.
+	returnTime = time.Minute
 	// shutdownTime is how long a terminated instance may still count against the quota of the account. GPU instances have
 	// been seen to take more than five minutes.
 	shutdownTime = 6 * time.Minute
@@ -76,7 +80,11 @@ func pauseAfter(f snapshot.LaunchFailure) time.Duration {
 	case snapshot.QuotaExceeded:
 		// The quota may be used up only by instances that are shutting down, so the first retries come quickly.
 		pause := backoff.Doubling{First: time.Minute, Max: time.Hour}.After(max(1, f.Count))
-		if f.Launched > 0 { // The launched instances are terminated again, and count against the quota until they are gone.
+		// The launched instances are terminated again, and count against the quota until they are gone. If the quota is still too small then,
+		// the next pause leaves time for a smaller launch.
+		if f.Launched > 0 && f.Count > 1 {
+			return max(pause, shutdownTime+returnTime)
+		} else if f.Launched > 0 {
 			return max(pause, shutdownTime)
 		}
 		return pause
@@ -95,12 +103,38 @@ func (o *Offer) backOff(now time.Time) {
 		return
 	}
 	o.Unavailable, o.Backoff, o.Until = BackingOff, b, b.Until
+	o.offerDelivered(now)
 	switch retry := b.Last.Add(reservedPause); {
 	case o.reserved == nil:
 	case b.Cause != snapshot.InsufficientCapacity && b.Cause != snapshot.QuotaExceeded:
 		o.reserved = nil
 	case b.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
 		o.reserved, o.Until = nil, retry
+	}
+}
+
+// offerDelivered allows a smaller launch during the back-off after a partial one. An elastic gang then gets the nodes that the cloud has,
+// and a large gang can combine the nodes of several groups, instead of asking for all of them again and again.
+func (o *Offer) offerDelivered(now time.Time) {
+	most, from := math.MaxInt, time.Time{}
+	for _, f := range o.Group.LaunchFailures {
+		switch {
+		case !now.Before(endOfPause(f, o.Group.LaunchFailures)):
+		case f.Cause == snapshot.InsufficientCapacity:
+			most, from = min(most, f.Launched), latest(from, f.Last.Add(returnTime))
+		case f.Cause == snapshot.QuotaExceeded:
+			most, from = min(most, f.Launched), latest(from, f.Last.Add(shutdownTime))
+		default:
+			return
+		}
+	}
+	switch {
+	case most == 0 || o.Backoff.Cause == SpotInterrupted || !o.Group.IsProbed():
+	case now.Before(from):
+		o.RetryAt = from
+	default:
+		o.delivered = new(*o.Group)
+		o.delivered.Max = min(o.Group.Max, liveInstances(o.Group)+most)
 	}
 }
 

@@ -64,6 +64,7 @@ type tier int
 const (
 	reservedTier   tier = iota // The instances are already paid for.
 	regularTier                // The instances are billed from the time of their launch.
+	partialTier                // The cloud has just delivered some instances, but fewer than it was asked for.
 	lastResortTier             // The Spot pool is backing off after an interruption.
 )
 
@@ -88,6 +89,10 @@ func (p *Purchase) choices() (choices []choice) {
 		if reserved := o; o.reserved != nil {
 			reserved.Group, reserved.Unavailable = o.reserved, Available
 			choices = append(choices, choice{reserved, reservedTier, rank})
+		}
+		if delivered := o; o.delivered != nil {
+			delivered.Group, delivered.Unavailable = o.delivered, Available
+			choices = append(choices, choice{delivered, partialTier, rank})
 		}
 		if o.Backoff.Cause == SpotInterrupted && len(p.gang.Running) > 0 && !p.gang.HasMinimum {
 			g := *o.Group
@@ -213,12 +218,12 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 	return true, nil
 }
 
-// Cost implements cluster.Supplier. A purchase has these goals, from the most to the least important: avoid interrupted Spot pools, keep
-// the GPU pods in one zone, use reserved instances, give equal pods equal nodes, follow the queue's ranking, cost little, and use few
-// nodes.
+// Cost implements cluster.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
+// off, keep the GPU pods in one zone, use reserved instances, give equal pods equal nodes, follow the queue's ranking, cost little, and use
+// few nodes.
 func (b *buyer) Cost() []int64 {
-	var lastResorts, reserved, mixed, preference, price int64
-	first := map[role]*choice{}
+	var reserved, mixed, preference, price int64
+	first, worst := map[role]*choice{}, regularTier
 	for _, n := range b.bought {
 		price += int64(n.Group.Price)
 		switch {
@@ -232,12 +237,10 @@ func (b *buyer) Cost() []int64 {
 		case first[n.role] != n.choice:
 			mixed++
 		}
-		if n.tier == lastResortTier {
-			lastResorts = 1
-		}
+		worst = max(worst, n.tier)
 	}
 	zones := int64(len(b.Nodes.Zones(b.gang.Gang)))
-	return []int64{lastResorts, min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought))}
+	return []int64{int64(worst), min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought))}
 }
 
 // leastNodes returns a lower bound for the number of an offer's nodes that a request needs. It compares only totals, and ignores how well

@@ -23,11 +23,16 @@ type Offer struct {
 	Backoff Backoff
 	// Until is when the offer becomes available again by itself, or zero if that is unknown.
 	Until time.Time
+	// RetryAt is when a part of the offer becomes available before Until, or zero if none does.
+	RetryAt time.Time
 
 	// Begins is the start of the capacity reservation that the offer is waiting for, or zero if it is not waiting for one.
 	Begins time.Time
 	// reserved is a copy of Group that has no price and is limited to the free reserved instances. It is nil if there are none.
 	reserved *snapshot.NodeGroup
+	// delivered is a copy of Group that is limited to as many new instances as its last launch got before it failed. It can be bought
+	// during the back-off. It is nil if there is no such launch.
+	delivered *snapshot.NodeGroup
 }
 
 // Unavailability is the reason why no nodes of an offer can be launched.

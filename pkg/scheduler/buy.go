@@ -88,10 +88,18 @@ func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 	case err != nil:
 		return failure(err)
 	case unavailable != nil:
-		d.requeueAt(unavailable.Until())
-		return facts.Result{Reason: reasonOfUnavailable(unavailable), Unavailable: unavailable, ETA: unavailable.Until()}
+		return d.awaitCloud(unavailable)
 	}
 	return d.awaitPurchase(item)
+}
+
+// awaitCloud returns the result for pods whose nodes cannot be bought now, and asks for another decision when that may have changed.
+func (d *decision) awaitCloud(u *scaling.Unavailable) facts.Result {
+	d.requeueAt(u.Until())
+	for k := range d.market.Offers { // A node group may help in combination with others, although the result names another obstacle.
+		d.requeueAt(d.market.Offers[k].RetryAt)
+	}
+	return facts.Result{Reason: reasonOfUnavailable(u), Unavailable: u, ETA: u.Until()}
 }
 
 // awaitPurchase returns the result for an item whose pods were placed as part of their gang's purchase.

@@ -43,6 +43,9 @@ type Group struct {
 	LaunchError       error
 	LaunchErrorDetail string
 	Available         int
+	// Stock replaces Available if it is not 0. It is how many instances the cloud has for the group in total. As with an EC2 pool or quota, a
+	// terminated instance can be launched again.
+	Stock int
 	// OutOfCapacity reports whether a zone can launch only reserved instances at the given time. It may be nil.
 	OutOfCapacity func(zone string, at time.Time) bool
 	// ListError makes listing the group fail.
@@ -91,6 +94,9 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 			Detail: g.LaunchErrorDetail,
 			Err:    g.LaunchError,
 		}
+	}
+	if g.Stock > 0 {
+		g.Available = max(0, g.Stock-len(g.Instances))
 	}
 	got, err := count, error(nil)
 	if g.LaunchError != nil && count > g.Available {

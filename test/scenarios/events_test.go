@@ -150,6 +150,7 @@ var events = map[string]struct {
 
 	"refuse":     {2, "GROUP insufficient capacity|quota exceeded|rejected: every launch fails", refuse},
 	"deliver":    {3, "GROUP N REASON: launches fail after N more instances", deliver},
+	"stock":      {3, "GROUP N REASON: launches fail while the group has N instances", stock},
 	"accept":     {1, "GROUP: launches and listings succeed again", accept},
 	"unreadable": {2, "GROUP ERROR: listing the group fails", unreadable},
 	"template":   {2, "GROUP VERSION: change the version of the launch template", template},
@@ -772,8 +773,15 @@ func deliver(s *scenario, args []string) (string, error) {
 		return "", err
 	}
 	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) {
-		g.Available, g.LaunchError, g.LaunchErrorDetail = n, launchError(args[2:]), "simulated error"
+		g.Available, g.Stock, g.LaunchError, g.LaunchErrorDetail = n, 0, launchError(args[2:]), "simulated error"
 	})
+}
+
+func stock(s *scenario, args []string) (string, error) {
+	if _, err := deliver(s, args); err != nil {
+		return "", err
+	}
+	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) { g.Stock = g.Available })
 }
 
 func launchError(words []string) error {

@@ -149,14 +149,17 @@ func scalingLimit(s *scene, g *sceneGroup, d dice) bool {
 	return true
 }
 
-// cloudRefusal lets launches fail for a while, at once or after one more instance.
+// cloudRefusal lets launches fail for a while, at once, after one more instance, or while the group has an instance.
 func cloudRefusal(s *scene, g *sceneGroup, d dice) bool {
 	from := oneOf(d, 0, oneOf(d, arrivals...))
 	reason := oneOf(d, "insufficient capacity", "insufficient capacity", "quota exceeded")
-	if d.chance(0.3) {
-		s.at(from, "deliver %s 1 %s", g.name, reason)
-	} else {
+	switch isPartial := d.chance(0.3); {
+	case !isPartial:
 		s.at(from, "refuse %s %s", g.name, reason)
+	case from == 0:
+		s.at(from, "stock %s 1 %s", g.name, reason)
+	default:
+		s.at(from, "deliver %s 1 %s", g.name, reason)
 	}
 	s.at(from+oneOf(d, 5*time.Minute, 90*time.Minute, 6*time.Hour), "accept %s", g.name)
 	return true
