@@ -98,18 +98,24 @@ func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool
 // the room during each back-off, only to have its new nodes terminated afterwards. The purchase must be empty, and is only tried out.
 // KeepRoom reports whether there was room.
 func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
-	p.offers = slices.Clone(p.offers)
-	for k := range p.offers {
-		if p.offers[k].Unavailable == BackingOff {
-			p.offers[k].Unavailable = Available
-		}
-	}
+	p.IgnoreBackoffs()
 	checkpoint := p.Journal.Checkpoint()
 	_, _ = p.Add(pods) // If this fails, there are no orders.
 	orders, _ := p.Orders()
 	p.Journal.Rollback(checkpoint)
 	p.charge(orders)
 	return len(orders) > 0
+}
+
+// IgnoreBackoffs lets a purchase that is only tried out use the offers that are backing off. It reports whether there are any.
+func (p *Purchase) IgnoreBackoffs() (found bool) {
+	p.offers = slices.Clone(p.offers)
+	for k := range p.offers {
+		if p.offers[k].Unavailable == BackingOff {
+			p.offers[k].Unavailable, found = Available, true
+		}
+	}
+	return found
 }
 
 // tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again

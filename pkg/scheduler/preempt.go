@@ -71,32 +71,51 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 // boot, and lose nothing if the cloud refuses them. A later decision evicts when the nodes are usable.
 func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 	g := item.Gang
-	if d.market == nil || d.failed[g.ID] || d.purchases[g.ID] != nil || !d.mayStopWork(item) ||
-		len(d.nodes.Upcoming) == 0 && !d.purchaseOf(g).CanBuyAny() {
+	if d.market == nil || d.failed[g.ID] || d.purchases[g.ID] != nil || !d.mayStopWork(item) {
 		return facts.Result{}
 	}
-	var victims []*preempt.Victim
-	var err error
+	checkpoint := d.journal.Checkpoint()
+	switch victims, err := d.victimsBeside(d.purchaseOf(g), item); {
+	case err != nil:
+		return failure(err)
+	case victims != nil:
+		return d.evictLater(d.awaitPurchase(item), victims)
+	}
+	d.journal.Rollback(checkpoint)
+	// The cloud may be the only obstacle. The status should then say so, and the gang has to be tried again when the back-off ends.
+	if trial := d.trialPurchase(g); trial.IgnoreBackoffs() {
+		victims, _ := d.victimsBeside(trial, item)
+		orders, _ := trial.Orders()
+		if k := slices.IndexFunc(orders, func(o scaling.Order) bool { return o.Backoff.Active() }); k >= 0 && victims != nil {
+			return d.awaitCloud(&scaling.Unavailable{Pod: item.Pods[slices.IndexFunc(item.Pods, d.isOnNewNode)], Offer: &orders[k].Offer})
+		}
+	}
+	return facts.Result{}
+}
+
+// victimsBeside places an item's pods on both new nodes and the capacity of victims, and returns the victims. It returns nil unless the
+// pods need both. The caller must then roll back.
+func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item) (victims []*preempt.Victim, err error) {
+	if len(d.nodes.Upcoming) == 0 && !p.CanBuyAny() {
+		return nil, nil
+	}
 	checkpoint := d.journal.Checkpoint()
 	search := func() {
 		d.journal.Rollback(checkpoint)
-		_, err = d.purchaseOf(g).AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+		_, err = p.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
 			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
 			return victims != nil, err
 		})
 	}
 	// The new nodes raise the fair share of other queues too. If that took away the right to the victims, the nodes would be bought in
 	// vain, terminated, and bought again.
-	if search(); slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.Queue != g.Queue }) {
+	if search(); slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.Queue != item.Gang.Queue }) {
 		d.queues.WithMore(d.nodes.Purchased(), search)
 	}
-	switch {
-	case err != nil:
-		return failure(err)
-	case victims == nil || !d.needsNewNodes(item):
-		return facts.Result{}
+	if err != nil || !d.needsNewNodes(item) {
+		return nil, err
 	}
-	return d.evictLater(d.awaitPurchase(item), victims)
+	return victims, nil
 }
 
 // evictLater takes back the evictions for an item that has to wait for nodes. A later decision finds the victims again.
@@ -110,10 +129,12 @@ func (d *decision) evictLater(result facts.Result, victims []*preempt.Victim) fa
 
 // needsNewNodes reports whether some pods of an item have been placed on nodes that are not usable yet.
 func (d *decision) needsNewNodes(item *queue.Item) bool {
-	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool {
-		n := d.nodes.NodeOf(p)
-		return n != nil && n.Availability >= cluster.Booting
-	})
+	return slices.ContainsFunc(item.Pods, d.isOnNewNode)
+}
+
+func (d *decision) isOnNewNode(p *snapshot.Pod) bool {
+	n := d.nodes.NodeOf(p)
+	return n != nil && n.Availability >= cluster.Booting
 }
 
 // evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before
