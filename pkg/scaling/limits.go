@@ -136,7 +136,7 @@ func (l *Limits) addNodes() {
 		if g == nil {
 			continue
 		}
-		l.addPods(all.gangs, chargedAs(g, n.InstanceID), l.requested[n.InstanceID])
+		l.addPods(all.gangs, chargedAs(g, n.InstanceID), l.requested[n.InstanceID], 1)
 		// A node with GPU pods of other schedulers is not charged as idle, because these pods have taken it from the queue that bought it.
 		// The metric capmgr_unmanaged_gpus shows such GPUs.
 		if len(all.gangs) == 0 && !all.unmanaged {
@@ -187,18 +187,18 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 
 // addPods charges the pods on a node to their queues. Each queue is charged for its GPUs and for its share of the node's price, and the
 // node counts as one whole node for every queue that uses it. charged has the queues that already pay for the whole node, which are
-// skipped.
-func (l *Limits) addPods(gangs []occupant, g *snapshot.NodeGroup, charged []string) {
+// skipped. A count of -1 takes the pods out again.
+func (l *Limits) addPods(gangs []occupant, g *snapshot.NodeGroup, charged []string, count int) {
 	counted := make([]*usage, 0, 8)
 	for _, o := range gangs {
 		for _, u := range l.along(o.queue) {
 			if slices.Contains(charged, u.queue) {
 				continue
 			}
-			u.milliGPU += o.milliGPU
-			u.cost += snapshot.Dollars(int64(g.Price) * o.share / 1000)
+			u.milliGPU += o.milliGPU * int64(count)
+			u.cost += snapshot.Dollars(int64(g.Price) * o.share / 1000 * int64(count))
 			if !slices.Contains(counted, u) {
-				u.nodes[g.Name]++
+				u.nodes[g.Name] += count
 				counted = append(counted, u)
 			}
 		}

@@ -13,8 +13,10 @@ import (
 // CapacityBuffer, a warm minimum or their idle time, for pods that may come in the future. Pods that already exist take precedence.
 type Room struct {
 	Freed map[string]bool // Freed has the instances that have to be terminated.
-	// Needed has the empty instances that the pods will use in addition to the new nodes.
+	// Needed has the existing nodes that the pods will use in addition to the new ones, both by name and by instance ID.
 	Needed map[string]bool
+	// IsDoubtful is true if the cloud has refused the last launch of such new nodes.
+	IsDoubtful bool
 }
 
 // EmptyNode is an instance that runs no work and could be terminated to make room.
@@ -23,6 +25,8 @@ type EmptyNode struct {
 	group *snapshot.NodeGroup
 	// isLeaving is true if the node's termination has begun, but the node still counts against the limits.
 	isLeaving bool
+	// occupants has the gangs whose pods are still leaving the node.
+	occupants []occupant
 }
 
 // EmptyNodes returns the nodes that could be terminated to make room. It leaves out reserved instances, which are paid for anyway, and the
@@ -42,14 +46,38 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 		for _, i := range g.Instances {
 			switch n := idle[i.Node]; {
 			case i.State == snapshot.InstanceReleasing:
-				nodes = append(nodes, EmptyNode{i, g, true})
+				nodes = append(nodes, EmptyNode{i, g, true, nil})
 			case i.IsGoing() || i.Reserved || n == nil:
 			case isRemovable(n) && !isRequested(s, i.ID) && !inUse(i.ID) && !inUse(i.Node):
-				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned})
+				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned, nil})
 			}
 		}
 	}
 	return nodes
+}
+
+// VacatedNodes is like EmptyNodes, but returns the nodes that will only be empty once the pods for which isLeaving is true have gone.
+func (m *Market) VacatedNodes(inUse func(name string) bool, isLeaving func(*snapshot.Pod) bool) (nodes []EmptyNode) {
+	s := m.Snapshot
+	stays := func(p *snapshot.Pod) bool { return !isLeaving(p) && (!p.BelongsToNode || p.BlocksNodeRemoval != "") }
+	for _, g := range s.NodeGroups {
+		for _, i := range g.Instances {
+			n := m.Nodes.ByName[i.Node]
+			if n == nil || !n.IdleSince.IsZero() || slices.ContainsFunc(n.Pods, stays) || inUse(i.Node) || !m.MayGiveWay(n.Node) {
+				continue
+			}
+			if gangs := occupantsOf(s, n.Node).gangs; len(gangs) > 0 {
+				nodes = append(nodes, EmptyNode{i, g, false, gangs})
+			}
+		}
+	}
+	return nodes
+}
+
+// MayGiveWay reports whether a node could be terminated to make room if it were empty.
+func (m *Market) MayGiveWay(n *snapshot.Node) bool {
+	g := m.Snapshot.NodeGroup(n.Group)
+	return g != nil && MayShrink(g) && n.RemovalBlocked == "" && !g.IsReserved(n.InstanceID) && !isRequested(m.Snapshot, n.InstanceID)
 }
 
 // SortByUse sorts empty nodes so that the ones that would be missed least come first. Nodes that are leaving anyway come first, followed by
@@ -132,12 +160,13 @@ func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty
 	if why, err := p.Add(pods); why != nil || err != nil {
 		return Room{}, false
 	}
-	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}}
+	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}, IsDoubtful: len(p.refusedPools()) > 0}
 	for _, c := range p.Nodes.Changes[changes:] {
-		if c.Node != nil && c.Node.InstanceID != "" {
-			room.Needed[c.Node.InstanceID] = true
+		if c.Node != nil {
+			room.Needed[c.Node.Name], room.Needed[c.Node.InstanceID] = true, true
 		}
 	}
+	delete(room.Needed, "") // Some nodes have no instance.
 	for _, n := range empty {
 		if room.Needed[n.ID] {
 			p.Limits.countEmpty(n, 1)
@@ -188,11 +217,16 @@ func (p *Purchase) charge(orders []Order) {
 	}
 }
 
-// countEmpty adds an empty node to the usage of the cluster and of the queue that it was bought for. A count of -1
-// takes it out.
+// countEmpty adds an empty node to the usage of the cluster, and of the queue that it was bought for or the queues whose pods are leaving
+// it. A count of -1 takes it out.
 func (l *Limits) countEmpty(n EmptyNode, count int) {
+	l.used(n.Queue) // The node must have been counted before it is taken out.
 	add := func(count int) {
 		l.cluster.add(chargedAs(n.group, n.ID), count)
+		if n.occupants != nil {
+			l.addPods(n.occupants, chargedAs(n.group, n.ID), nil, count)
+			return
+		}
 		for _, q := range l.pathOf(n.Queue) {
 			l.used(q).add(n.group, count)
 		}

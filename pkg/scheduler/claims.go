@@ -155,6 +155,8 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		if !result.Holds {
 			if c == planned && result.OverBudget == nil {
 				d.reserve(item)
+			} else if c <= vacated {
+				d.holdRoom(item)
 			}
 			continue
 		}

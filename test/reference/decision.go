@@ -142,7 +142,12 @@ func (d *decision) checkEnough(e eviction) {
 		pods: e.beneficiary.missing(), staying: without(d.running, d.leaving), buyer: e.beneficiary,
 		allows: func(*pod, *node) bool { return true }, liftsGates: true, // Only pods that do not exist yet can have gates here.
 	}
-	if _, ok := d.place(q); !ok {
+	if slices.Contains(d.restarting, e.beneficiary) {
+		q.pods = e.beneficiary.minimum()
+	}
+	after := *d.cluster // The nodes that the victims leave empty can be terminated to make room within a scaling limit.
+	after.running = q.staying
+	if _, ok := after.place(q); !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
 			"%s still has no place without %s", e.beneficiary, podNames(d.leaving))
 		return

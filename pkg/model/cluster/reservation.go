@@ -45,10 +45,11 @@ func (m *Model) Unreserve(nodes ...*Node) {
 
 // Reserve keeps capacity of a node for a gang.
 func (m *Model) Reserve(n *Node, r Reservation) {
+	before := n.Reservation
 	n.Reservation = &r
 	m.Reservations++
 	m.journal.Record(func() {
-		n.Reservation = nil
+		n.Reservation = before
 		m.Reservations--
 	})
 }

@@ -1,0 +1,117 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A scaling limit may be used up by nodes that do not suit a gang, and on which work runs that the gang could evict. These nodes are then
+// exchanged in three steps. evictForRoom evicts the work, makeRoom terminates the nodes when they are empty, and the gang buys its own. In
+// the meantime, holdRoom keeps the victims from coming back to their old nodes.
+
+// evictForRoom returns the strategy that empties nodes which count against a limit. Finished and idle gangs give way first.
+func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
+	return func(item *queue.Item) facts.Result {
+		g := item.Gang
+		// Whether a monthly budget allows a gang with a declared runtime is known only when the gang has its nodes.
+		if item.Request.MilliGPU == 0 || g.ExpectedRuntime > 0 && len(d.budgets.Of(g.Queue)) > 0 || !d.mayStopWork(item) {
+			return facts.Result{}
+		}
+		before := d.victims.Evicted
+		victims := append(d.preemption.EvictFinished(), d.evictIdle(g)...)
+		victims = append(victims, d.preemption.Vacate(preemptorOf(item, cluster.Search{}),
+			func(n *snapshot.Node) bool {
+				return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && d.market.MayGiveWay(n)
+			},
+			func(v *preempt.Victim) bool {
+				return limit.Queue == "" || slices.Contains(d.queues.Path(v.Gang.Queue), limit.Queue)
+			})...)
+		if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
+			return facts.Result{}
+		}
+		d.holdRoom(item)
+		d.recordEvictions(g, nil, victims, false)
+		return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
+	}
+}
+
+// neededForRoom returns the victims without which an item cannot buy its nodes, and takes back the eviction of the others. It returns nil
+// if all of them are not enough.
+func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []*preempt.Victim {
+	if len(victims) == 0 {
+		return nil
+	}
+	room, ok := d.findRoom(item, victims)
+	if !ok {
+		return nil
+	}
+	isInTheWay := func(p *snapshot.Pod) bool {
+		n := d.snapshot.Node(p.Node)
+		return n != nil && (room.Freed[n.InstanceID] || room.Needed[n.Name])
+	}
+	for k := len(victims) - 1; k >= 0; k-- {
+		v, others := victims[k], slices.Delete(slices.Clone(victims), k, k+1)
+		if slices.ContainsFunc(others, func(o *preempt.Victim) bool { return o.Whole && o.Gang == v.Gang }) {
+			continue // These pods stop anyway.
+		}
+		checkpoint := d.journal.Checkpoint()
+		if d.preemption.Spare(v); slices.ContainsFunc(v.Pods, isInTheWay) {
+			without, ok := d.findRoom(item, others)
+			if !ok {
+				d.journal.Rollback(checkpoint)
+				continue
+			}
+			room = without
+		}
+		victims = others
+	}
+	if room.IsDoubtful && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.End == nil }) {
+		return nil
+	}
+	return victims
+}
+
+// findRoom tries out whether an item could buy its nodes once the leaving pods are gone and empty nodes are terminated. It prefers the
+// nodes of the earlier victims, and changes nothing.
+func (d *decision) findRoom(item *queue.Item, victims []*preempt.Victim) (scaling.Room, bool) {
+	if d.market == nil || d.outOfBudget() {
+		return scaling.Room{}, false
+	}
+	defer d.journal.Rollback(d.journal.Checkpoint())
+	used, rank := d.usedNodes(), map[string]int{}
+	for k, v := range victims {
+		for _, p := range v.Pods {
+			rank[p.Node] = k + 1
+		}
+	}
+	inUse := func(name string) bool { return used[name] }
+	vacated := d.market.VacatedNodes(inUse, func(p *snapshot.Pod) bool { return p.Terminating || d.victims.IsEvicted(p) })
+	slices.SortStableFunc(vacated, func(a, b scaling.EmptyNode) int { return rank[a.Node] - rank[b.Node] })
+	nodes := append(d.market.EmptyNodes(inUse), vacated...)
+	if len(nodes) == 0 {
+		return scaling.Room{}, false
+	}
+	return d.trialPurchase(item.Gang).MakeRoom(item.Pods, nodes)
+}
+
+// holdRoom reserves the nodes that have to be terminated before an item can buy its own. It reports whether there are any, and whether the
+// cloud is expected to deliver the new ones.
+func (d *decision) holdRoom(item *queue.Item) bool {
+	room, _ := d.findRoom(item, nil)
+	if len(room.Freed) == 0 {
+		return false
+	}
+	for _, n := range d.snapshot.Nodes {
+		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && room.Freed[n.InstanceID] {
+			d.nodes.Reserve(node, cluster.Reservation{Gang: item.Gang})
+		}
+	}
+	return !room.IsDoubtful
+}

@@ -1,0 +1,48 @@
+package preempt
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Vacate evicts all work from as many nodes as the preemptor may empty, so that other nodes can be bought in their place. It considers the
+// nodes and victims that the filters accept. The victims that lose least come first, and the caller takes back the ones that it does not
+// need.
+//
+// Exchanging nodes changes every queue's fair share. Work of other queues therefore gives way only to a preemptor within its quota, and
+// only if its own queue is above its quota. Otherwise, two queues could keep exchanging each other's nodes.
+func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts func(*Victim) bool) []*Victim {
+	s := &search{Cluster: c, Preemptor: p, onlyBorrowers: true}
+	if !s.mayEvictAny() {
+		return nil
+	}
+	_, withinQuota := s.entitled(nil)
+	allowed := func(v *Victim) bool {
+		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, p.Request)
+	}
+	var sets []victimSet
+	for _, name := range c.Victims.byNode.names {
+		if n := c.Nodes.ByName[name]; n != nil && isUseful(n.Node) {
+			sets = append(sets, s.smallestSet(name, allowed, s.empties(name)))
+		}
+	}
+	sets = slices.DeleteFunc(sets, func(set victimSet) bool { return set.victims == nil })
+	slices.SortFunc(sets, compareSets)
+	for _, set := range sets { // Each eviction may end the right to later victims, so their sets are computed again.
+		for _, v := range s.smallestSet(set.node, allowed, s.empties(set.node)).victims {
+			s.evict(v)
+		}
+	}
+	return s.victims
+}
+
+// empties returns a function that reports whether no work stays on a node when some victims are evicted.
+func (s *search) empties(node string) func([]*Victim) bool {
+	return func(victims []*Victim) bool {
+		return !slices.ContainsFunc(s.Nodes.ByName[node].Pods, func(p *snapshot.Pod) bool {
+			return !p.BelongsToNode && !p.Terminating && !s.Victims.IsEvicted(p) &&
+				!slices.ContainsFunc(victims, func(v *Victim) bool { return slices.Contains(v.Pods, p) })
+		})
+	}
+}
