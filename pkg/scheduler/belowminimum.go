@@ -28,7 +28,7 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if o.WasComplete {
-		if !d.restart(o) {
+		if !d.restart(o, true) {
 			d.replace(o)
 		}
 		return
@@ -63,38 +63,6 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 		n := d.snapshot.Node(i.Node)
 		return i.IsGoing() || n != nil && (n.Cordoned || n.Draining || n.Interruption != "") && n.RemovalBlocked == ""
 	})
-}
-
-// restart evicts a gang whose running pods tie it to a place where its other pods do not fit, such as a full rack or a zone that is sold
-// out. It does so only if the whole minimum has a place afterwards, and reports whether it evicted the gang.
-func (d *decision) restart(o *facts.Outcome) bool {
-	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Reason == plan.BackingOff || d.outOfBudget() {
-		return false
-	}
-	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
-	victim := d.preemption.EvictGang(o.Info)
-	if victim == nil || d.evictsTooMany(before) || !d.holdForRestart(o.Info) {
-		d.journal.Rollback(checkpoint)
-		return false
-	}
-	d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Relocates: true, Reason: explain.ToRestart()})
-	return true
-}
-
-// holdForRestart holds capacity for the pods that will replace an evicted gang, and reports whether it found any. A purchase is only tried
-// out here. The nodes are bought later, when the new pods exist.
-func (d *decision) holdForRestart(g *gang.Info) bool {
-	again := g.Restarted()
-	item := &queue.Item{Gang: again, Pods: again.Missing, Request: again.MissingRequest}
-	if d.queues.Exceeded(again, item.Request, queue.Allocated) != nil {
-		return false
-	}
-	o := d.outcome(again)
-	defer delete(d.outcomes, again)
-	if d.market != nil {
-		o.Purchase = d.trialPurchase(again)
-	}
-	return d.try(item, facts.Result{}, d.awaitTerminating, d.awaitBooting, d.addToPurchase).Holds
 }
 
 // replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get

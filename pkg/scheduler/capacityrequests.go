@@ -86,7 +86,7 @@ func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *facts
 	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
 		return nil
 	}
-	if r := d.notAdmitted(g); r != nil {
+	if r := d.notAdmitted(g); r != nil && r.Cause != facts.OldPodsTerminating {
 		return r
 	}
 	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
@@ -131,6 +131,8 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		d.record(item, result)
 	case runs:
 		d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
+		return
+	case d.restartOnPurchase(g):
 		return
 	default:
 		d.abandonPurchase(b, result)

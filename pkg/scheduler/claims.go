@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -125,8 +126,8 @@ func (d *decision) satisfyInTurn(turns []turn) {
 // were planned for it, or at least avoids the ones that it has just left. A gang with a reservation may also wait for any booting node, and its reservation is renewed if it still
 // does not fit. All other gangs use free capacity, the capacity of terminating pods, or their own booting nodes.
 func (d *decision) satisfy(c claim, g *gang.Info) {
-	// If none of the gang's pods is permitted to start right now, its nodes are still kept for it.
-	if c == purchased && d.nextItem(g) != nil && d.itemForPurchase(g) == nil {
+	// If none of the gang's pods can use its nodes right now, they are still kept for it.
+	if c == purchased && (d.nextItem(g) != nil && d.itemForPurchase(g) == nil || d.hasBoughtForRestart(g)) {
 		d.reserveBoughtNodes(g)
 		return
 	}
@@ -226,14 +227,15 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 // holdForRelocated holds capacity for pods that were evicted because they fit elsewhere, until their replacements exist.
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
-		if slices.ContainsFunc(d.ordered,
-			func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted }) {
-			continue
+		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
+		pods := r.Pods
+		if k >= 0 {
+			pods = d.awaitingRestart(d.ordered[k], r)
 		}
 		elsewhere := cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
 			return slices.Contains(r.Destinations, n.Name) || len(r.Destinations) == 0 && !leaves(r, n)
 		}}
-		for _, p := range r.Pods {
+		for _, p := range pods {
 			replacement := *p
 			replacement.Node, replacement.Terminating = "", false
 			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
@@ -241,6 +243,26 @@ func (d *decision) holdForRelocated() {
 			}
 		}
 	}
+}
+
+// awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
+// until its old pods are gone and all new ones exist. Old pods stand in for the ones that have not been created yet.
+func (d *decision) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
+	if g.HasMinimum || len(g.Running) > 0 || d.outcome(g).Result.Holds {
+		return nil
+	}
+	blocked := d.blocked(d.nextItem(g))
+	if blocked == nil || blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods {
+		return nil
+	}
+	pods, lacking := slices.Clone(g.Missing), maps.Clone(g.NotCreated)
+	for _, p := range r.Pods {
+		if lacking[p.Group] > 0 {
+			lacking[p.Group]--
+			pods = append(pods, p)
+		}
+	}
+	return pods
 }
 
 // wanted reports whether an elastic unit should be scheduled now. Workers are skipped if their group is not supposed to have that many, or

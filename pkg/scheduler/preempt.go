@@ -307,7 +307,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 
 // destinationsOf returns the nodes on which the decision has placed the pods of a victim that it moves.
 func (d *decision) destinationsOf(e facts.Eviction) (names []string) {
-	for _, p := range e.Pods {
+	for _, p := range slices.Concat(e.Pods, e.Successors) {
 		if n := d.nodes.NodeOf(p); n != nil && !slices.Contains(names, n.Name) {
 			names = append(names, n.Name)
 		}

@@ -20,6 +20,8 @@ type decision struct {
 	// evictions has only the evictions that are made for another gang. leaving has the pods of all evictions.
 	evictions []eviction
 	leaving   []*pod
+	// restarting has the gangs that are evicted in order to start again elsewhere.
+	restarting []*gang
 	// bound has the pods that the plan binds.
 	bound placement
 }
@@ -39,6 +41,9 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 		switch s := step.(type) {
 		case plan.Evict:
 			d.addEviction(s.Gang, s.Pods, s.Relocates, s.Beneficiary)
+			if g := c.gang(s.Gang); g != nil && s.Whole && s.Relocates && len(g.missing()) > 0 {
+				d.restarting = append(d.restarting, g)
+			}
 		case plan.ResizeWorkerGroup:
 			var pods []plan.PodRef
 			for _, w := range s.RemovedWorkers {
@@ -97,6 +102,8 @@ func (d *decision) everythingHeld() question {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
 		if d.isHolding(g) && !isVictim {
 			q.pods = append(q.pods, g.wanted()...)
+		} else if slices.Contains(d.restarting, g) {
+			q.pods = append(q.pods, g.minimum()...)
 		}
 	}
 	return q

@@ -21,7 +21,7 @@ type Reservation struct {
 func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
 	r, g := n.Reservation, s.Gang
 	switch {
-	case p.RequestOn(n.Node).FitsIn(r.Spare) || g != nil && g.ID == r.Gang.ID:
+	case p.RequestOn(n.Node).FitsIn(r.Spare) || g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
 		return true
 	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
 		return false

@@ -55,6 +55,9 @@ type Info struct {
 	Requested      snapshot.Resources // This is requested by pending pods, and by pods that the desired replicas still lack.
 	MissingRequest snapshot.Resources // The pods in Missing request this.
 	Minimum        snapshot.Resources // The whole minimum requests this, according to the owner's spec.
+
+	// RestartOf is the gang that this one would replace. It is nil unless this is the result of Restarted.
+	RestartOf *Info
 }
 
 // PodSet is the same for equivalent pending gangs of a queue. If one of them cannot be scheduled, none of them can.

@@ -24,5 +24,7 @@ func (i *Info) Restarted() *Info {
 		g.Members = append(g.Members, &successor)
 	}
 	slices.SortStableFunc(g.Members, func(a, b *snapshot.Pod) int { return a.Rank - b.Rank })
-	return New(&g)
+	again := New(&g)
+	again.RestartOf = i
+	return again
 }

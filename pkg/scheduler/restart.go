@@ -1,0 +1,101 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// restart handles a gang whose running pods tie it to a place where its other pods do not fit, such as a full rack or a zone that is sold
+// out. It tries out what would happen if the gang were evicted and scheduled again, and reports whether the whole minimum has a place then.
+//
+// If that place is on new nodes, the gang keeps running until they are usable, so that it loses nothing if the cloud refuses them. mayBuy is
+// false when that time has come.
+func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
+	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Reason == plan.BackingOff || d.outOfBudget() {
+		return false
+	}
+	checkpoint, before, evictions := d.journal.Checkpoint(), d.victims.Evicted, len(d.evictions)
+	victim := d.preemption.EvictGang(o.Info)
+	var result facts.Result
+	if victim != nil && !d.evictsTooMany(before) {
+		result = d.scheduleAgain(o.Info, mayBuy)
+	}
+	if !result.Holds {
+		d.journal.Rollback(checkpoint)
+		return false
+	}
+	for k := evictions; k < len(d.evictions); k++ {
+		d.evictions[k].Beneficiary, d.evictions[k].Item = o.Info, nil
+	}
+	if result.Reason == plan.WaitingForNodes && (result.Purchase == nil || !needsPendingPods(result.Purchase)) {
+		d.preemption.Spare(victim)
+		if result.Purchase != nil {
+			o.Result, o.Purchase = result, result.Purchase
+		}
+		return true
+	}
+	e := facts.Eviction{Victim: victim, Relocates: true, Reason: explain.ToRestart()}
+	for _, c := range result.Placed {
+		e.Successors = append(e.Successors, c.Pod)
+	}
+	d.evictions = append(d.evictions, e)
+	return true
+}
+
+// scheduleAgain finds capacity for the pods that will replace an evicted gang.
+func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
+	again := g.Restarted()
+	item := &queue.Item{Gang: again, Pods: again.Missing, Request: again.MissingRequest}
+	if d.queues.Exceeded(again, item.Request, queue.Allocated) != nil {
+		return facts.Result{}
+	}
+	defer delete(d.outcomes, again)
+	strategies := []strategy{d.evictingFinished(d.awaitTerminating)}
+	switch {
+	case !mayBuy:
+		return d.try(item, facts.Result{}, append(strategies, d.evict)...)
+	case d.evictsFirst(g):
+		strategies = append(strategies, d.evict, d.awaitBooting, d.addToPurchase)
+	default:
+		strategies = append(strategies, d.awaitBooting, d.addToPurchase, d.evict)
+	}
+	// The gang's own nodes may be what keeps it from buying others. It then has to leave them first.
+	return d.try(item, facts.Result{}, append(strategies, d.buyToEvict, func(item *queue.Item) facts.Result {
+		return facts.Result{Reason: plan.WaitingForPreemption, Holds: d.holdRoom(item)}
+	})...)
+}
+
+// needsPendingPods reports whether a purchase uses a provider that adds nodes only for pods that are pending.
+func needsPendingPods(p *scaling.Purchase) bool {
+	orders, _ := p.Orders()
+	return slices.ContainsFunc(orders, func(o scaling.Order) bool { return o.Group.NeedsPods })
+}
+
+// hasBoughtForRestart reports whether a gang below its minimum is waiting for nodes that its running pods keep it from using.
+func (d *decision) hasBoughtForRestart(g *gang.Info) bool {
+	if !g.Restartable || !g.WasComplete || !g.RequiresDomain() {
+		return false
+	}
+	bought := 0
+	for _, b := range d.snapshot.CapacityRequests {
+		for _, part := range b.Nodes {
+			if b.Gang == g.ID && d.purchases[g.ID] != nil {
+				bought += part.Count
+			}
+		}
+	}
+	return bought > len(g.Missing) && slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool { return !d.victims.IsEvicted(p) })
+}
+
+// restartOnPurchase restarts a gang whose new nodes are usable, but are not where its running pods are. It reports whether it did so.
+func (d *decision) restartOnPurchase(g *gang.Info) bool {
+	return g.WasComplete && !g.HasMinimum && !g.Finishing && len(g.Running) > 0 && g.BelowMinimumGrace >= 0 &&
+		!d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace)) && d.restart(d.outcome(g), false)
+}
