@@ -16,8 +16,6 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
-	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -51,8 +49,7 @@ func (r replica) addObserver(cluster *clusterState, recorder *ledger.Recorder, p
 		for clock.Sleep(ctx, time.Second) {
 			if s := cluster.cache.Snapshot(); s != nil {
 				recorder.Observe(s, nil)
-				// The pages expect a decision for each gang, so the gangs are left out. Showing spending only requires the queues.
-				pages.Record(&snapshot.Snapshot{Now: s.Now, Queues: s.Queues}, &plan.Plan{})
+				pages.RecordObserved(s)
 			}
 		}
 		return nil

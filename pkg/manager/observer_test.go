@@ -1,6 +1,9 @@
 package manager
 
 import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"testing"
 	"time"
 
@@ -10,6 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -18,7 +23,7 @@ import (
 )
 
 // idleRayCluster returns the cache of an observer with a Ray cluster of another scheduler. Its head leaves the only GPU unused.
-func idleRayCluster(t *testing.T, config *v1alpha1.Config) *state.Cache {
+func idleRayCluster(t *testing.T, config *v1alpha1.Config, owners ...metav1.OwnerReference) *state.Cache {
 	t.Helper()
 	cache := state.New(config)
 	gpu := corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
@@ -31,7 +36,7 @@ func idleRayCluster(t *testing.T, config *v1alpha1.Config) *state.Cache {
 	spec := corev1.PodSpec{SchedulerName: "volcano", Containers: []corev1.Container{
 		{Name: "ray", Resources: corev1.ResourceRequirements{Requests: gpu, Limits: gpu}},
 	}}
-	cluster := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "notebook", UID: "notebook"}}
+	cluster := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "notebook", UID: "notebook", OwnerReferences: owners}}
 	cluster.Spec.HeadGroupSpec.Template.Spec = spec
 	cache.RayClusters().OnAdd(cluster, false)
 	spec.NodeName = "n"
@@ -75,5 +80,44 @@ func TestObserverReportsWhatTheIdlePolicyWouldSave(t *testing.T) {
 	}
 	if got := rows[0].Usage.Reclaimable; got.GPUHours() != 1 || got.Cost == 0 {
 		t.Errorf("got %+v as reclaimable, want one GPU-hour with a price", got)
+	}
+}
+
+// A RayJob without shutdownAfterJobFinishes leaves its pods behind, so its record in the ledger stays open.
+func TestObserverReportsTheEndOfAJobThatStillHasPods(t *testing.T) {
+	config := &v1alpha1.Config{}
+	v1alpha1.SetDefaults(config)
+	job := &rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "train"}}
+	cache := idleRayCluster(t, config, *metav1.NewControllerRef(job, rayv1.GroupVersion.WithKind("RayJob")))
+	job.Spec.RayClusterSpec = &rayv1.RayClusterSpec{}
+	job.Status = rayv1.RayJobStatus{JobDeploymentStatus: rayv1.JobDeploymentStatusRunning, RayClusterName: "notebook"}
+	cache.RayJobs().OnAdd(job, false)
+
+	accountant, pages := ledger.NewAccountant(&ledger.Ledger{}, nil), newUIServer(Options{}, nil, config)
+	pages.Ledger = accountant.Ledger
+	pages.Viewer = func(*http.Request, []string) (overview.Viewer, error) { return overview.Administrator(), nil }
+	pages.showOnlySpending()
+	observe := func(now time.Time) {
+		cache.Prune(now)
+		s := cache.Snapshot()
+		accountant.Observe(s, nil)
+		pages.Now = func() time.Time { return now }
+		pages.RecordObserved(s)
+	}
+	observe(observedSince)
+	end, finished := observedSince.Add(time.Hour), job.DeepCopy()
+	finished.Status.JobDeploymentStatus, finished.Status.EndTime = rayv1.JobDeploymentStatusComplete, new(metav1.NewTime(end))
+	cache.RayJobs().OnUpdate(job, finished)
+	observe(end)
+	observe(end.Add(time.Hour))
+
+	response := httptest.NewRecorder()
+	pages.routes.ServeHTTP(response, httptest.NewRequestWithContext(t.Context(), http.MethodGet, usage.Path+"?by=workload", nil))
+	var report usage.Report
+	if err := json.Unmarshal(response.Body.Bytes(), &report); err != nil || len(report.Rows) != 1 {
+		t.Fatalf("got %s and the error %v, want a report with one row", response.Body, err)
+	}
+	if row := report.Rows[0]; row.Name != job.Name || !row.History().Ended.Equal(end) {
+		t.Errorf("got %s with the runs %+v, want %s to have ended at %s", row.Name, row.Runs, job.Name, end)
 	}
 }

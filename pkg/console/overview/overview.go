@@ -23,6 +23,8 @@ type Input struct {
 	Snapshot *snapshot.Snapshot
 	Plan     *plan.Plan
 	History  *History
+	// ObservedGangs is set only by an observer. Its Snapshot has no gangs, because its Plan has no decisions about them.
+	ObservedGangs []*snapshot.Gang
 
 	// WebhookError says why the webhook cannot serve requests. It is empty if the webhook works or is not configured.
 	WebhookError string

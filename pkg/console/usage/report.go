@@ -95,7 +95,7 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 	out.To = latest(out.From, earliest(cmp.Or(q.To, l.AsOf), l.AsOf))
 	runs := map[rowKey][]Run{}
 	if request.By == ledger.ByWorkload {
-		ends := endsOf(in.Snapshot)
+		ends := endsOf(slices.Concat(in.Snapshot.Gangs, in.ObservedGangs))
 		// The end is left open, because a workload that ran during the period may have finished after it.
 		for _, w := range l.Workloads(ledger.Query{From: q.From, Includes: s.includes}) {
 			key := rowKey{w.Account(), w.Ref}
@@ -123,9 +123,9 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 
 // endsOf returns how the top owners of gangs have ended, with nil for an owner that has an unfinished gang. The ledger cannot tell,
 // because it keeps the record of a finished workload open for as long as its remaining pods cost money.
-func endsOf(s *snapshot.Snapshot) map[snapshot.ObjectRef]*snapshot.End {
+func endsOf(gangs []*snapshot.Gang) map[snapshot.ObjectRef]*snapshot.End {
 	ends := map[snapshot.ObjectRef]*snapshot.End{}
-	for _, g := range s.Gangs {
+	for _, g := range gangs {
 		owner := cmp.Or(g.RootOwner, g.Ref())
 		if end, known := ends[owner]; !known || end != nil {
 			ends[owner] = g.End

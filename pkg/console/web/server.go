@@ -85,17 +85,21 @@ type summary struct {
 
 // Record adds a scheduling cycle. It recovers from panics, because a page must never stop the scheduler.
 func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
+	s.record(overview.Input{Snapshot: snap, Plan: p})
+}
+
+// RecordObserved adds a snapshot of an observer, which makes no plans. The pages expect a decision for each gang in their snapshot, so
+// the gangs are passed separately.
+func (s *Server) RecordObserved(snap *snapshot.Snapshot) {
+	queues := &snapshot.Snapshot{Now: snap.Now, Queues: snap.Queues}
+	s.record(overview.Input{Snapshot: queues, Plan: &plan.Plan{}, ObservedGangs: snap.Gangs})
+}
+
+func (s *Server) record(in overview.Input) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	guard.Do("record a scheduling cycle", func() {
-		in := overview.Input{
-			Now:          s.Now(),
-			Cluster:      s.Cluster,
-			Snapshot:     snap,
-			Plan:         p,
-			History:      &s.history,
-			WebhookError: s.WebhookError(),
-		}
+		in.Now, in.Cluster, in.History, in.WebhookError = s.Now(), s.Cluster, &s.history, s.WebhookError()
 		if l := s.latestLedger(); l != nil {
 			for _, d := range l.Damage {
 				in.DamagedLedger = append(in.DamagedLedger, d.Object)

@@ -69,7 +69,7 @@ func TestObserverLinksToNoOtherPage(t *testing.T) {
 	s, url := start(t, in, nil)
 	l := incidents.Ledger(in.Snapshot, ledger.Day)
 	s.Ledger, s.ObservesOnly = func() *ledger.Ledger { return l }, true
-	s.Record(&snapshot.Snapshot{Now: in.Now, Queues: in.Snapshot.Queues}, &plan.Plan{})
+	s.RecordObserved(in.Snapshot)
 	_, page := get(t, url+"/ui/spending/")
 	if link := regexp.MustCompile(`"/ui/(workloads|queues|nodes)/[^"]*"`).FindString(page); link != "" || !strings.Contains(page, "vision") {
 		t.Errorf("the page links to %s, or lacks the queue vision:\n%s", link, textOf(page))
@@ -81,7 +81,7 @@ func TestObserverChartsLabelsWithoutQueues(t *testing.T) {
 	s, url := start(t, in, nil)
 	l := incidents.Ledger(in.Snapshot, ledger.Day)
 	s.Ledger, s.ObservesOnly = func() *ledger.Ledger { return l }, true
-	s.Record(&snapshot.Snapshot{Now: in.Now}, &plan.Plan{})
+	s.RecordObserved(&snapshot.Snapshot{Now: in.Now})
 	if _, page := get(t, url+"/ui/spending/"); !strings.Contains(page, "\nvision: $") {
 		t.Errorf("no bar has a part for vision:\n%s", textOf(page))
 	}
