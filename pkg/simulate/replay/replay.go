@@ -67,9 +67,6 @@ const (
 	memoryMiBPerGPU = 12 << 10
 )
 
-// maxTracePods is far above the limit of other simulations, because a replay runs in its own process and may have a large backlog.
-const maxTracePods = 1_000_000
-
 // firstSerial is chosen so that all instance names have the same length, which makes sorting them faster.
 const firstSerial = 10000
 
