@@ -107,8 +107,9 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	for _, warning := range r.QueueWarnings() {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
+	started := time.Now()
 	r.Progress = func(finished int) {
-		terminal.SetProgress(fmt.Sprintf("%d of %d jobs have finished", finished, len(r.Jobs)))
+		terminal.SetProgress(simulationProgress(finished, len(r.Jobs), time.Since(started)))
 	}
 	r.Progress(0)
 	c, err := r.Compare(ctx)
@@ -125,6 +126,18 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	}
 	printComparison(out, c)
 	return nil
+}
+
+// simulationProgress returns the progress line of a simulation. A trace with a long backlog can take hours, so the line also
+// estimates the remaining time once the run has lasted long enough to have a rate.
+func simulationProgress(finished, jobs int, elapsed time.Duration) string {
+	const estimateAfter, longestEstimate = 10 * time.Second, 365 * 24 * time.Hour
+	line := fmt.Sprintf("%d of %d jobs have finished", finished, jobs)
+	if elapsed < estimateAfter || finished == 0 || finished == jobs {
+		return line
+	}
+	left := min(float64(elapsed)*float64(jobs-finished)/float64(finished), float64(longestEstimate))
+	return fmt.Sprintf("%s (%s left at this rate)", line, overview.Duration(time.Duration(left)))
 }
 
 // replay reads the trace, the configuration and the other files that the flags name.

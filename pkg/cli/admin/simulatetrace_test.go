@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
@@ -43,5 +44,22 @@ func TestSimulateWarnsAboutFormerTraces(t *testing.T) {
 				t.Errorf("got %d jobs and the caveat %q, want %d jobs that all finish", c.Jobs, c.Caveat(), want)
 			}
 		})
+	}
+}
+
+func TestSimulationProgress(t *testing.T) {
+	for _, test := range []struct {
+		finished int
+		elapsed  time.Duration
+		want     string
+	}{
+		{20, 5 * time.Second, "20 of 30000 jobs have finished"},
+		{0, time.Minute, "0 of 30000 jobs have finished"},
+		{200, time.Minute, "200 of 30000 jobs have finished (2 h 29 min left at this rate)"},
+		{30000, time.Hour, "30000 of 30000 jobs have finished"},
+	} {
+		if got := simulationProgress(test.finished, 30000, test.elapsed); got != test.want {
+			t.Errorf("got %q after %s, want %q", got, test.elapsed, test.want)
+		}
 	}
 }
