@@ -20,6 +20,9 @@ func TestCheck(t *testing.T) {
 		"../../deploy/eks/terraform/tests/config.yaml": "is valid", // an output of the Terraform module
 		invalid:        "nodeGroups[0].maxNodes: ",
 		"missing.yaml": "read configuration: open missing.yaml",
+
+		"../../docs/simulate/teams.yaml":  "teams.yaml is a Kubernetes manifest of kind Queue, not a capmgr configuration. To validate",
+		"../../docs/simulate/rayjob.yaml": "is a Kubernetes manifest of kind RayJob, not a capmgr configuration. To validate",
 	} {
 		cmd, out := NewRoot(nil), &strings.Builder{}
 		cmd.SetOut(out)

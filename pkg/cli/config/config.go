@@ -3,6 +3,7 @@ package config
 
 import (
 	"fmt"
+	"strings"
 
 	"sigs.k8s.io/yaml"
 
@@ -36,6 +37,10 @@ func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
 		if place := embeddedAt(data); place != "" {
 			return nil, fmt.Errorf("configuration %s is %s; save that text as a file of its own", path, place)
 		}
+		if kind := manifestKind(data); kind != "" {
+			return nil, fmt.Errorf("%s is a Kubernetes manifest of kind %.60s, not a capmgr configuration. "+
+				"To validate a manifest, run kubectl apply --dry-run=server -f, or capmgr plan -f for a workload", path, kind)
+		}
 		return nil, fmt.Errorf("configuration %s is invalid:\n%w", path, err)
 	}
 	return config, nil
@@ -57,6 +62,19 @@ func embeddedAt(data []byte) string {
 		return "a file with values of the chart, which has the configuration in config"
 	}
 	return ""
+}
+
+// manifestKind returns the kind of the first object in a file of Kubernetes manifests, or "" for any other file. A configuration
+// whose fields were put below spec by mistake is not a manifest, because its author needs the errors about those fields.
+func manifestKind(data []byte) string {
+	var file struct {
+		Kind string         `json:"kind"`
+		Spec map[string]any `json:"spec"`
+	}
+	if err := yaml.Unmarshal(data, &file); err != nil || file.Spec == nil || strings.HasSuffix(file.Kind, "Configuration") {
+		return ""
+	}
+	return file.Kind
 }
 
 // Decode reads a configuration that does not come from the user's file, such as the one in a snapshot. It drops warnings for that reason.
