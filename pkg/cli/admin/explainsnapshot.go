@@ -76,19 +76,31 @@ func explainSnapshot(
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
 	var statuses []plan.Status
-	for _, status := range w.Decide().Statuses {
+	all := w.Decide().Statuses
+	for _, status := range all {
 		if concerns(status, wanted) {
 			statuses = append(statuses, *status)
 		}
 	}
 	if len(statuses) == 0 {
-		return errors.New(wanted + " does not exist, has finished, or is for another scheduler")
+		return errors.New(wanted + " does not exist, has finished, or is for another scheduler" + suggestNamesake(all, t.Name))
 	}
 	var requests []v1alpha1.CapacityRequest
 	for _, r := range w.Requests() {
 		requests = append(requests, *r)
 	}
 	return p.Statuses(statuses, requests)
+}
+
+// suggestNamesake returns a sentence that points to a workload with the given name, of any kind and in any namespace. It returns ""
+// if there is none. The wrong kind is an easy mistake, because people also call a RayJob a job.
+func suggestNamesake(statuses []*plan.Status, name string) string {
+	for _, s := range statuses {
+		if s.Gang.Name == name {
+			return ". Did you mean " + s.Gang.String() + "?"
+		}
+	}
+	return ""
 }
 
 // explainQueue prints a queue of a snapshot, with the status that the manager would write after a plan.

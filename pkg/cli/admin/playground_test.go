@@ -177,6 +177,15 @@ func TestPlaygroundSurvivesInvalidFiles(t *testing.T) {
 	prints(t, "plan --playground", before)
 }
 
+func TestExplainSuggestsWorkloadsWithTheSameName(t *testing.T) {
+	const explain = "explain --snapshot ../../../docs/simulate/cluster.json "
+	prints(t, explain+"rayjob/finetune", "rayjob/default/finetune does not exist", "Did you mean job/default/finetune?")
+	prints(t, explain+"job/other/finetune", "Did you mean job/default/finetune?")
+	if got := prints(t, explain+"job/absent", "does not exist"); strings.Contains(got, "Did you mean") {
+		t.Errorf("got %q, want no suggestion", got)
+	}
+}
+
 func TestPlaygroundStartsWithOwnFiles(t *testing.T) {
 	p := startPlayground(t, playgroundOptions{snapshot: "../../../docs/simulate/cluster.json"})
 	prints(t, "explain --playground job/finetune", "ScalingLimitReached")
