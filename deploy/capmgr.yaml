@@ -1112,11 +1112,12 @@ data:
       apiVersion: config.capmgr.io/v1alpha1
       kind: CapacityManagerConfiguration
       schedulerNames: [capmgr, kai-scheduler]
-      # For workloads without a queue label.
+      # Workloads without a queue label run in this queue.
       defaultQueue: default
-      # Sets scheduler and queue of the pods that KubeRay creates. Leave batchScheduler in the values of the KubeRay chart unset.
+      # The webhook sets the scheduler and the queue of the pods that KubeRay creates. When you use it, leave batchScheduler
+      # unset in the values of the KubeRay chart.
       webhook: {}
-      # Leaves the Ray workloads of all other namespaces to their schedulers:
+      # To schedule the Ray workloads of only some namespaces, and leave the others to their current scheduler, add:
       # ray: {namespaces: [team-a]}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1991,7 +1992,7 @@ spec:
         app.kubernetes.io/name: capmgr
       annotations:
         # A configuration change starts a rollout. If the new configuration is invalid, the old pods keep running.
-        checksum/config: 53db3f06e44d2a178871065587f36020e0e7f05b211a0b012d82d507a744fcfd
+        checksum/config: 2d62dedbf98c5dc4165fb02b88dafa3d64a0e3e34a81fbc3496ec2313318b24e
     spec:
       serviceAccountName: capmgr
       priorityClassName: system-cluster-critical
@@ -2120,7 +2121,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version and configuration gets a Job with a different name.
-  name: capmgr-certificate-c9144b44
+  name: capmgr-certificate-3788b9c8
   namespace: capmgr-system
   labels:
     app.kubernetes.io/name: capmgr
