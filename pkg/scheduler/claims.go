@@ -123,8 +123,9 @@ func (d *decision) satisfyInTurn(turns []turn) {
 // it is its queue's turn.
 //
 // The kind of claim determines where the gang looks. A gang that has bought nodes uses these nodes. A relocated gang goes to the nodes that
-// were planned for it, or at least avoids the ones that it has just left. A gang with a reservation may also wait for any booting node, and its reservation is renewed if it still
-// does not fit. All other gangs use free capacity, the capacity of terminating pods, or their own booting nodes.
+// were planned for it, or at least avoids the ones that it has just left. A gang with a reservation may also wait for any booting node,
+// and its reservation is renewed if it still does not fit. All other gangs use free capacity, the capacity of terminating pods, or their
+// own booting nodes.
 func (d *decision) satisfy(c claim, g *gang.Info) {
 	// If none of the gang's pods can use its nodes right now, they are still kept for it.
 	if c == purchased && (d.nextItem(g) != nil && d.itemForPurchase(g) == nil || d.hasBoughtForRestart(g)) {
