@@ -136,7 +136,7 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture()
 			test.build(f)
-			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, f.Snapshot.Nodes, func(name string) bool {
+			steps, next := scaling.IdleNodesToTerminate(f.Snapshot, f.Nodes, func(name string) bool {
 				return test.inUse != "" && name == test.inUse
 			})
 			var got []termination
@@ -194,7 +194,7 @@ func TestTerminationsAreSafe(t *testing.T) {
 				}
 			}
 		}
-		steps, _ := scaling.IdleNodesToTerminate(f.Snapshot, f.Snapshot.Nodes, func(name string) bool { return keep[name] })
+		steps, _ := scaling.IdleNodesToTerminate(f.Snapshot, f.Nodes, func(name string) bool { return keep[name] })
 		for _, g := range f.NodeGroups {
 			before, after := 0, 0
 			for _, i := range g.Instances {

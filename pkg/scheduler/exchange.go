@@ -56,8 +56,8 @@ func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []
 		n := d.snapshot.Node(p.Node)
 		return n != nil && (room.Freed[n.InstanceID] || room.Needed[n.Name])
 	}
-	for k := len(victims) - 1; k >= 0; k-- {
-		v, others := victims[k], slices.Delete(slices.Clone(victims), k, k+1)
+	for k, v := range slices.Backward(victims) {
+		others := slices.Delete(slices.Clone(victims), k, k+1)
 		if slices.ContainsFunc(others, func(o *preempt.Victim) bool { return o.Whole && o.Gang == v.Gang }) {
 			continue // These pods stop anyway.
 		}
