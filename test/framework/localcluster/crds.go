@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -39,6 +40,20 @@ func crdOptions(paths ...string) envtest.CRDInstallOptions {
 	}
 }
 
+// readCRDs returns the options that install the CRDs in a file or folder. It leaves out the deprecated version of KubeRay's CRDs, which
+// neither capmgr nor the operator uses. That version is almost half of all schemas, and every API server would have to compile it.
+func readCRDs(path string) (envtest.CRDInstallOptions, error) {
+	o := crdOptions(path)
+	err := envtest.ReadCRDFiles(&o)
+	for _, crd := range o.CRDs {
+		crd.Spec.Versions = slices.DeleteFunc(crd.Spec.Versions, func(v apiextensionsv1.CustomResourceDefinitionVersion) bool {
+			return crd.Spec.Group == "ray.io" && !v.Storage
+		})
+	}
+	o.Paths = nil
+	return o, err
+}
+
 // install installs the CRDs in files or folders, unless the cluster has them already.
 func (c *Cluster) install(ctx context.Context, paths ...string) error {
 	for _, path := range paths {
@@ -51,7 +66,11 @@ func (c *Cluster) install(ctx context.Context, paths ...string) error {
 		}
 		c.progress("installing CRDs from " +
 			filepath.Join(filepath.Base(filepath.Dir(absolute)), filepath.Base(absolute)))
-		crds, err := envtest.InstallCRDs(c.Config, crdOptions(absolute))
+		options, err := readCRDs(absolute)
+		if err != nil {
+			return fmt.Errorf("read the CRDs in %s: %w", path, err)
+		}
+		crds, err := envtest.InstallCRDs(c.Config, options)
 		if err != nil {
 			return fmt.Errorf("install the CRDs in %s: %w", path, err)
 		}
