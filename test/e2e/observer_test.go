@@ -141,7 +141,8 @@ func (b *controlPlane) runObservedWorkloads(t *testing.T) (proxyURL string) {
 	create(fmt.Sprintf(observedPods, ray.GroupLabel, ray.HeadGroup, create(observedRayCluster)))
 	for _, pod := range []string{"train", "head"} {
 		binding := fmt.Sprintf("{apiVersion: v1, kind: Binding, metadata: {name: %s, namespace: default}, target: {name: gpu-1}}", pod)
-		if _, err := b.Kubectl(t.Context(), strings.NewReader("---\n"+binding), "create", "-f", "-"); err != nil {
+		// To validate a Binding, kubectl would download the schemas of all kinds, which can take a busy API server over a minute.
+		if _, err := b.Kubectl(t.Context(), strings.NewReader("---\n"+binding), "create", "--validate=false", "-f", "-"); err != nil {
 			t.Fatal(err)
 		}
 	}
