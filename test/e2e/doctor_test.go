@@ -115,8 +115,7 @@ func startGuideEnv(t *testing.T) *testEnv {
 		fakeaws.GroupConfig{Name: "careless", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 2,
 			Taints: []corev1.Taint{{Key: "example.com/starting", Effect: corev1.TaintEffectNoSchedule}}})
 	aws.Faults = []fakeaws.Fault{{Kind: fakeaws.NoGPUs, Group: "careless"}}
-	startMutex.Lock()
-	defer startMutex.Unlock()
+	defer takeProcessor()()
 	started, err := stack.Start(t.Context(), stack.Options{Dir: filepath.Join(t.TempDir(), "stack"), AWS: aws})
 	if err != nil {
 		t.Fatal(err)

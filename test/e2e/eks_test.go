@@ -106,7 +106,7 @@ func newEKSEnvWith(t *testing.T, path string, change func(*fakeaws.Config)) *tes
 	return s
 }
 
-// startEKSEnv does not wait for startMutex, because the test takes longer than all others.
+// startEKSEnv does not wait for a processor, because the test takes longer than all others.
 func startEKSEnv(ctx context.Context, o stack.Options) (*testEnv, error) {
 	started, err := stack.Start(ctx, o)
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -107,13 +108,18 @@ type testEnv struct {
 	end      context.CancelFunc // end stops the recorder's watch.
 }
 
-// startMutex serializes the start of clusters, which needs all processors.
-var startMutex sync.Mutex
+// processors limits how many clusters start at once. Each start keeps one processor busy, and more of them would starve the running tests.
+var processors = make(chan struct{}, runtime.GOMAXPROCS(0))
+
+// takeProcessor waits until a processor is free, and returns the function that gives it back.
+func takeProcessor() (release func()) {
+	processors <- struct{}{}
+	return func() { <-processors }
+}
 
 // startEnv starts a cluster with the configuration and queues of a directory and one CPU node, without a manager.
 func startEnv(ctx context.Context, dir, testdata string, o stack.Options) (*testEnv, error) {
-	startMutex.Lock()
-	defer startMutex.Unlock()
+	defer takeProcessor()()
 	config, err := filepath.Abs(filepath.Join(testdata, "config.yaml"))
 	if err != nil {
 		return nil, err

@@ -46,8 +46,7 @@ func outputDirs(t *testing.T) (bin, share string) {
 func startControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
 	bin, share := outputDirs(t)
-	startMutex.Lock()
-	defer startMutex.Unlock()
+	defer takeProcessor()()
 	c, err := localcluster.Start(t.Context(), localcluster.Options{
 		Dir: filepath.Join(t.TempDir(), "cluster"), Bin: bin, Share: share,
 	})

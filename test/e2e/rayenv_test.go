@@ -92,8 +92,7 @@ func (s *rayTestEnv) addNamespace(t *testing.T, name string) {
 
 // startRayEnv starts a cluster with the newest KubeRay, or another version of it.
 func startRayEnv(ctx context.Context, dir, kuberay string) (*rayTestEnv, error) {
-	startMutex.Lock()
-	defer startMutex.Unlock()
+	defer takeProcessor()()
 	dashboards, err := fakedashboard.Start(ctx)
 	if err != nil {
 		return nil, err

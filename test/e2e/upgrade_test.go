@@ -102,8 +102,7 @@ func checkOut(t *testing.T, version string) string {
 
 func buildRelease(t *testing.T, dir string) (program string) {
 	t.Helper()
-	startMutex.Lock() // the build needs all processors
-	defer startMutex.Unlock()
+	defer takeProcessor()()
 	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-trimpath", "-ldflags=-s -w", "./cmd/capmgr")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false")
 	if out, err := cmd.CombinedOutput(); err != nil {
