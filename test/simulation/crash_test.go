@@ -14,7 +14,8 @@ import (
 )
 
 // TestCrashAtEveryWrite runs each test case without faults, and then twice for each write. The manager crashes once
-// before the write, and once between the write and its response. The result must always be the same.
+// before the write, and once between the write and its response. The result must always be the same. A short run crashes at
+// one write only.
 func TestCrashAtEveryWrite(t *testing.T) {
 	makeCheckers(t)
 	tests := maps.Clone(crashTests)
@@ -32,7 +33,11 @@ func TestCrashAtEveryWrite(t *testing.T) {
 					strings.Join(w.violations, "\n"), end, p.want, w.logText())
 			}
 			t.Logf("%d writes", effects)
-			for at := 1; at <= effects; at++ {
+			stride := 1
+			if testing.Short() {
+				stride = effects/2 + 1
+			}
+			for at := stride; at <= effects; at += stride {
 				for _, kind := range []fault{crashBefore, crashAfter} {
 					w := p.run(t, at, kind)
 					if len(w.violations) > 0 || w.summary() != end {

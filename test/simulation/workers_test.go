@@ -48,7 +48,7 @@ const (
 // TestWorkers runs seeds with random grants for worker groups.
 func TestWorkers(t *testing.T) {
 	seeds := seedsIn(t, "worker-seeds", failedWorkerSeeds)
-	for k := range *workerRuns {
+	for k := range workerSeeds() {
 		seeds = append(seeds, *from+uint64(k)) //nolint:gosec // not negative
 	}
 	for _, seed := range seeds {
@@ -61,7 +61,7 @@ func TestWorkers(t *testing.T) {
 // TestWorkersWithSelfHeal runs a fifth of the seeds with GitOps tools that immediately revert each change. capmgr
 // writes only as often as its grants change.
 func TestWorkersWithSelfHeal(t *testing.T) {
-	for k := range *workerRuns / 5 {
+	for k := range workerSeeds() / 5 {
 		seed := *from + uint64(k) //nolint:gosec // not negative
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -76,6 +76,14 @@ func TestWorkersWithSelfHeal(t *testing.T) {
 			})
 		})
 	}
+}
+
+// workerSeeds returns the number of new seeds. A short run takes a sixth of them.
+func workerSeeds() int {
+	if testing.Short() {
+		return *workerRuns / 6
+	}
+	return *workerRuns
 }
 
 func runWorkers(t *testing.T, w *workersWorld) {
