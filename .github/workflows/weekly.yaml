@@ -21,6 +21,7 @@ jobs:
           - run: make test-autoscalers
           - run: make test-fuzz
           - run: make test-karpenter
+          - run: make test-kind
           - run: make test-kubeflow
           - run: sudo env "PATH=$PATH" make test-kubelet
             packages: containernetworking-plugins
@@ -29,6 +30,7 @@ jobs:
           # Skips its test unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
           - run: make test-nvml
             gpu: true
+          - run: make test-newest
           - run: make test-oldest
           - run: make test-properties
           - run: make test-ray
