@@ -3,6 +3,7 @@ package scaling
 import (
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -21,8 +22,8 @@ func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 
 // cheaperGroup returns a cheaper node group without GPUs that a pod without GPUs should use instead of the given GPU offer. It returns ""
 // if there is none. The pod normally waits for that group even if it is full, because it will have room again. A gang that also needs GPUs
-// does not wait for a full group.
-func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
+// does not wait for a full group. A group outside the topology domain that the search has chosen does not count.
+func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *cluster.Search) string {
 	if pod.Request.MilliGPU > 0 || than.Template == nil || than.Template.Allocatable.MilliGPU == 0 {
 		return ""
 	}
@@ -30,9 +31,9 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer) string {
 		switch {
 		case o.Unavailable != Available || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
 		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
-		case p.isTooSmall(o):
+		case p.isTooSmall(o), s.HasTopology() && p.Nodes.Excludes(pod, &cluster.Node{Node: p.expectedNode(o)}, s):
 		default:
-			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, &Unavailable{}); ok { // An error is reported when this offer has its turn.
+			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, s, &Unavailable{}); ok { // An error is reported when this offer has its turn.
 				return o.Group.Name
 			}
 		}

@@ -201,7 +201,7 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 	if next != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: next}, s) {
 		return false, nil
 	}
-	if ok, err := b.mayServe(pods, c.Offer, &why.Unavailable); !ok {
+	if ok, err := b.mayServe(pods, c.Offer, s, &why.Unavailable); !ok {
 		return false, err
 	}
 	if limit := b.Limits.Take(b.queues, c.Group, 1); limit != nil {

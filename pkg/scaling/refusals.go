@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -32,7 +33,7 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		r := Refusal{Offer: o, Resource: snapshot.NumDimensions}
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())
-			r.Outlasts, r.WastesGPUs = p.outlasts(*o), p.cheaperGroup(pods[0], *o) != ""
+			r.Outlasts, r.WastesGPUs = p.outlasts(*o), p.cheaperGroup(pods[0], *o, &cluster.Search{}) != ""
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
 		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -106,7 +107,7 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 		if o.Template == nil || why.limited != nil && o.pool() == why.limited.pool() {
 			continue
 		}
-		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &Unavailable{}); !ok {
+		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &cluster.Search{}, &Unavailable{}); !ok {
 			continue
 		}
 		if zones := b.Nodes.Zones(b.gang.Gang); b.gang.SingleZone && snapshot.OneZone.Covers(pod) && !slices.Contains(zones, o.Group.Zone) {
