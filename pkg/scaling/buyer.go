@@ -209,13 +209,21 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 		return false, nil
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))
-	b.nodes[c.pool()]++
+	b.tally(c, 1)
 	b.bought = append(b.bought, boughtNode{roleOf(pods[0]), c})
 	b.Journal.Record(func() {
-		b.nodes[c.pool()]--
+		b.tally(c, -1)
 		b.bought = b.bought[:len(b.bought)-1]
 	})
 	return true, nil
+}
+
+// tally adds nodes of a choice to the purchase, or takes them out again.
+func (b *buyer) tally(c *choice, nodes int) {
+	b.nodes[c.pool()] += nodes
+	if c.tier == reservedTier {
+		b.reserved[c.pool()] += nodes
+	}
 }
 
 // Cost implements cluster.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing

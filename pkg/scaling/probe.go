@@ -10,10 +10,14 @@ type pool struct{ group, zone string }
 
 func (o *Offer) pool() pool { return pool{o.Group.Name, o.Group.Zone} }
 
-// AwaitingProbe returns the purchases of a decision that have to be postponed. After the cloud has refused a launch, only the smallest
-// purchase goes ahead, as a probe that shows whether the cloud still refuses. Otherwise, every waiting gang would create a CapacityRequest
-// each time that a back-off ends.
-func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
+// Postponed returns the purchases of a decision that have to wait until others have been launched.
+//
+// After the cloud has refused a launch, only the smallest purchase goes ahead, as a probe that shows whether the cloud still refuses.
+// Otherwise, every waiting gang would create a CapacityRequest each time that a back-off ends.
+//
+// The cloud gives reserved instances to the launch that comes first. A purchase of billed instances therefore waits for the purchases that
+// count on the reserved ones, because their queues may not be allowed to pay the regular price.
+func (m *Market) Postponed(purchases []*Purchase) map[*Purchase]bool {
 	if len(purchases) == 0 {
 		return nil
 	}
@@ -25,10 +29,12 @@ func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 			}
 		}
 	}
+	reserving := slices.DeleteFunc(slices.Clone(purchases), func(p *Purchase) bool { return len(p.reserved) == 0 })
 	smallestFirst := func(a, b *Purchase) int { return cmp.Compare(a.count(), b.count()) }
 	for _, p := range slices.SortedStableFunc(slices.Values(purchases), smallestFirst) {
 		pools := p.refusedPools()
-		if slices.ContainsFunc(pools, func(k pool) bool { return probed[k] }) {
+		overtakes := func(other *Purchase) bool { return other != p && !awaiting[other] && p.competesWith(other) }
+		if slices.ContainsFunc(pools, func(k pool) bool { return probed[k] }) || slices.ContainsFunc(reserving, overtakes) {
 			awaiting[p] = true
 			continue
 		}
@@ -37,6 +43,16 @@ func (m *Market) AwaitingProbe(purchases []*Purchase) map[*Purchase]bool {
 		}
 	}
 	return awaiting
+}
+
+// competesWith reports whether the purchase has billed instances in a pool in which another one counts on reserved instances.
+func (p *Purchase) competesWith(other *Purchase) bool {
+	for k, reserved := range other.reserved {
+		if reserved > 0 && p.nodes[k] > p.reserved[k] {
+			return true
+		}
+	}
+	return false
 }
 
 // refusedPools returns the pools that the purchase uses and whose last launch has failed.
