@@ -94,19 +94,21 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 	case r.CreationTimestamp.After(f.Last): // Launches that were requested together count once.
 		f.Count++
 	}
-	if !at.Before(f.Last) {
+	requested := 0
+	for _, n := range r.Spec.Launches() {
+		if n.NodeGroup == group && (launch.Zone == "" || n.Zone == launch.Zone) {
+			requested += int(n.Count)
+		}
+	}
+	// Times are stored in whole seconds. Among the failures of one second, the smallest launch says most about what the cloud lacks.
+	if at.After(f.Last) || at.Equal(f.Last) && requested <= f.Requested {
 		f.InstanceType = launch.LaunchFailure.InstanceType
 		f.Cause, f.Last = launch.LaunchFailure.Reason, at
-		f.Launched, f.Requested = int(launch.Launched), 0
+		f.Launched, f.Requested = int(launch.Launched), requested
 		f.Said = snapshot.Quotation{}
 		// If several zones have failed, the request has only the message of the first one.
 		if first := st.LaunchFailure; first != nil && first.Zone == launch.LaunchFailure.Zone {
 			f.Said = snapshot.Quotation{Namespace: r.Namespace, Text: st.Message}
-		}
-		for _, n := range r.Spec.Launches() {
-			if n.NodeGroup == group && (launch.Zone == "" || n.Zone == launch.Zone) {
-				f.Requested += int(n.Count)
-			}
 		}
 	}
 	b.launchFailures[scope] = f
