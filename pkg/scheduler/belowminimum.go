@@ -107,6 +107,9 @@ func (d *decision) separateEquivalents(started []facts.Result) {
 			next, result := e.items[0], d.outcomes[e.to].Result
 			result.Item = next
 			d.outcome(next.Gang).Result = result
+			if d.outcomes[e.to].Purchase != nil {
+				d.purchaseOf(next.Gang) // The status asks the purchase why each node group cannot help.
+			}
 			e.to, e.items = next.Gang, e.items[1:]
 		}
 	}

@@ -147,11 +147,15 @@ const maxPlaces = 10
 func (x *Explainer) placeOf(g *gang.Info) int {
 	places, known := x.places[g.Queue]
 	if !known {
-		var o *facts.Outcome
+		var failed *facts.Outcome
 		places = make([]*gang.Info, 0, maxPlaces)
 		for _, waiting := range x.Queues.Waiting(g.Queue) {
-			// A gang that was not tried is equal to the one before it, and waits for the same reason.
-			if o = cmp.Or(x.Outcomes[waiting.Gang], o); o == nil || !o.Result.Holds && o.Result.WaitsForCapacity() {
+			// A gang that was not tried is equal to the last one that has found no capacity, and waits for the same reason.
+			o := cmp.Or(x.Outcomes[waiting.Gang], failed)
+			if o != nil && o.Result.Holds {
+				continue
+			}
+			if failed = o; o == nil || o.Result.WaitsForCapacity() {
 				places = append(places, waiting.Gang)
 			}
 			if len(places) == maxPlaces {
