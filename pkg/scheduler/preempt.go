@@ -71,8 +71,11 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 // boot, and lose nothing if the cloud refuses them. A later decision evicts when the nodes are usable.
 func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 	g := item.Gang
-	if d.market == nil || d.failed[g.ID] || d.purchases[g.ID] != nil || !d.mayStopWork(item) {
+	if d.market == nil || d.failed[g.ID] || !d.mayStopWork(item) {
 		return facts.Result{}
+	}
+	if d.purchases[g.ID] != nil {
+		return d.awaitToEvict(item)
 	}
 	checkpoint := d.journal.Checkpoint()
 	switch victims, err := d.victimsBeside(d.purchaseOf(g), item); {
@@ -91,6 +94,20 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 		}
 	}
 	return facts.Result{}
+}
+
+// awaitToEvict holds the capacity and the quota of pods that have already bought their nodes, and will evict when these are usable.
+// Otherwise, the next gang would count on the same victims, and buy nodes as well.
+func (d *decision) awaitToEvict(item *queue.Item) facts.Result {
+	victims, _, err := d.preemption.Evict(preemptorOf(item, cluster.Search{UpTo: cluster.Booting}))
+	switch {
+	case err != nil:
+		return failure(err)
+	case victims == nil || !d.needsNewNodes(item):
+		return facts.Result{}
+	}
+	progress := d.purchases[item.Gang.ID]
+	return d.evictLater(facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}, victims)
 }
 
 // victimsBeside places an item's pods on both new nodes and the capacity of victims, and returns the victims. It returns nil unless the
