@@ -46,7 +46,7 @@ func (d *decision) placeholdersOfIncomplete(complete []*snapshot.CapacityRequest
 func (d *decision) placeholdersOfVacated(turns []turn) map[*gang.Info][]snapshot.PlannedChange {
 	var holds []hold
 	for _, t := range turns {
-		if t.claim != vacated || t.gang.HasMinimum || d.purchases[t.gang.ID] != nil {
+		if t.claim != vacated || d.purchases[t.gang.ID] != nil {
 			continue
 		}
 		if item := d.nextItem(t.gang); d.isPermitted(item) {
