@@ -101,7 +101,7 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 	for _, r := range w.OpenRequests() {
 		// A plan that makes a request ready has served the request's gang first, wherever this bind is among its steps.
 		isReady := meta.IsStatusConditionTrue(r.Status.Conditions, v1alpha1.ConditionReady)
-		if !isReady && !w.owns(r, p) && w.leavesTooLittle(r, n) &&
+		if !isReady && !r.Spec.Gang.KeepsWarm() && !w.owns(r, p) && w.leavesTooLittle(r, n) &&
 			slices.ContainsFunc(r.Status.Nodes, func(s v1alpha1.NodeStatus) bool {
 				return slices.ContainsFunc(s.Instances, func(id string) bool {
 					return w.nodeOf(s.NodeGroup, id) == n.Name
