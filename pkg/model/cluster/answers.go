@@ -24,9 +24,10 @@ type question struct {
 
 // transition identifies one change, in which a pod goes to a node, together with the sequence of changes before it.
 type transition struct {
-	history int
-	pod     *snapshot.Pod
-	node    *snapshot.Node
+	history   int
+	pod       *snapshot.Pod
+	node      *snapshot.Node
+	dropsNode bool
 }
 
 type numberedChange struct {
@@ -45,7 +46,7 @@ func (a *answers) historyOf(changes []snapshot.PlannedChange) (history int) {
 		history = a.path[known-1].history
 	}
 	for _, c := range changes[known:] {
-		next := transition{history, c.Pod, c.Node}
+		next := transition{history, c.Pod, c.Node, c.DropsNode}
 		if history = a.histories[next]; history == 0 {
 			history = len(a.histories) + 1
 			a.histories[next] = history
@@ -64,7 +65,7 @@ func (m *Model) ask(p *snapshot.Pod, n *snapshot.Node, soon bool) (reason string
 	if a.reasons == nil || len(a.reasons) >= maxAnswers {
 		*a = answers{reasons: map[question]string{}, histories: map[transition]int{}}
 	}
-	q := question{transition{a.historyOf(m.Changes), p, n}, soon}
+	q := question{transition{history: a.historyOf(m.Changes), pod: p, node: n}, soon}
 	reason, known := a.reasons[q]
 	if !known {
 		if reason, err = m.fit.Fits(p, n, m.Changes, soon); err == nil {

@@ -374,7 +374,11 @@ func (m *Model) placementOf(p *snapshot.Pod) (last snapshot.PlannedChange) {
 }
 
 // Unplace takes a pod off the node that Place put it on.
-func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
+func (m *Model) Unplace(p *snapshot.Pod, n *Node) { m.unplace(p, n, n.Availability == Purchased) }
+
+// unplace is like Unplace. If mayDrop is true and the node is left empty, the filters forget the node. Otherwise, it still counts as a
+// domain over which pods are spread.
+func (m *Model) unplace(p *snapshot.Pod, n *Node, mayDrop bool) {
 	c, request := n.capacity, p.RequestOn(n.Node)
 	c.free, c.freePods = c.free.Add(request), c.freePods+1
 	if p.Sharing.Count > 0 {
@@ -382,7 +386,7 @@ func (m *Model) Unplace(p *snapshot.Pod, n *Node) {
 		c.shared = withPod(c.shared, p, m.placementOf(p).GPUGroups, request, -1)
 		c.freePods += holders - len(c.shared)
 	}
-	m.changePlacement(snapshot.PlannedChange{Pod: p}, n, c)
+	m.changePlacement(snapshot.PlannedChange{Pod: p, DropsNode: mayDrop && c.freePods == n.FreePods()}, n, c)
 }
 
 // Fill uses up all free capacity of a node.

@@ -21,7 +21,7 @@ func (p *placer) staysSpread(changes int) bool {
 	}
 	defer p.journal.Rollback(p.journal.Checkpoint())
 	for _, c := range slices.Backward(placed) {
-		p.Unplace(c.Pod, p.Find(c.Node))
+		p.unplace(c.Pod, p.Find(c.Node), false)
 	}
 	for _, c := range placed {
 		p.Evaluated++

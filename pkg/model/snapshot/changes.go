@@ -6,6 +6,8 @@ import "time"
 type PlannedChange struct {
 	Pod  *Pod
 	Node *Node // Node is where the pod is placed. It is nil if the pod is evicted.
+	// DropsNode is true if the pod was the last one on a node that is only planned, so that the node will not be bought.
+	DropsNode bool
 
 	GPUGroups []string // GPUGroups names the shared GPUs that the pod gets on that node.
 	Devices   *Devices // Devices holds the DRA devices that the pod gets on that node. It is nil if there are none.
