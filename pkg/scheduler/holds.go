@@ -100,8 +100,16 @@ func (d *decision) release(holds []hold) {
 }
 
 // placeTogether places the pods of all holds, or of none, and reports which. A hold that does not fit after the others goes first in the
-// next attempt, because they may have more choices.
+// next attempt, because they may have more choices. If no order works, the search also backtracks over the nodes of the earlier holds.
 func (d *decision) placeTogether(holds []hold) bool {
+	var pods []*snapshot.Pod
+	upTo := cluster.Free
+	for _, h := range holds {
+		pods, upTo = append(pods, h.pods...), max(upTo, h.upTo)
+	}
+	if !d.nodes.HasGPUsFor(pods, upTo) {
+		return false
+	}
 	for range holds {
 		failed := d.placeInOrder(holds)
 		if failed <= 0 {
@@ -109,7 +117,17 @@ func (d *decision) placeTogether(holds []hold) bool {
 		}
 		holds = slices.Concat(holds[failed:failed+1], holds[:failed], holds[failed+1:])
 	}
-	return false
+	return d.placeNested(holds)
+}
+
+// placeNested places the first hold so that the others fit after it.
+func (d *decision) placeNested(holds []hold) bool {
+	if len(holds) == 0 {
+		return true
+	}
+	h := holds[0]
+	ok, _ := d.nodes.Place(h.pods, cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Then: func() bool { return d.placeNested(holds[1:]) }})
+	return ok
 }
 
 // placeInOrder places the pods of all holds and returns -1. If one does not fit, it changes nothing and returns the index of that hold.

@@ -21,6 +21,8 @@ type Search struct {
 	Suppliers []Supplier
 	// Finish is called when all pods have a node, unless it is nil. It may refine the placement, or reject it.
 	Finish func() (bool, error)
+	// Then places the pods of other gangs afterwards, unless it is nil. If they do not fit, the search tries other nodes for its own pods.
+	Then func() bool
 
 	// AnyDomain ignores the constraints that keep the pods together.
 	AnyDomain bool
@@ -84,7 +86,7 @@ func (m *Model) Place(pods []*snapshot.Pod, s Search) (bool, error) {
 	if len(pods) == 0 {
 		return true, nil
 	}
-	if len(s.Suppliers) == 0 && !m.hasGPUsFor(pods, s.UpTo) {
+	if len(s.Suppliers) == 0 && !m.HasGPUsFor(pods, s.UpTo) {
 		return false, nil
 	}
 	p := m.newPlacer(pods, s)
@@ -109,8 +111,8 @@ func (m *Model) PlaceSome(pods []*snapshot.Pod, s Search) (placed int, err error
 	return len(pods), nil
 }
 
-// hasGPUsFor reports whether all nodes together have enough free GPUs for some pods.
-func (m *Model) hasGPUsFor(pods []*snapshot.Pod, upTo Availability) bool {
+// HasGPUsFor reports whether all nodes together have enough free GPUs for some pods.
+func (m *Model) HasGPUsFor(pods []*snapshot.Pod, upTo Availability) bool {
 	missing := -m.GPUsFreeSoon
 	for _, p := range pods {
 		missing += leastGPUs(p)
