@@ -112,7 +112,7 @@ func New(g *snapshot.Gang) *Info {
 	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 ||
 		i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
 	if i.Invalid == "" && !i.Deleted && i.End == nil && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) &&
-		len(i.Running) == 0 && len(i.NotCreated) == 0 &&
+		len(i.Running) == 0 && len(i.NotCreated) == 0 && i.PurchaseAttempts == 0 &&
 		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
 		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
 		i.PreemptionDelay == 0 && !i.HasPreemptionDelay && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
