@@ -31,17 +31,21 @@ func (d *decision) makeRoom() scaling.Room {
 // keepRoomFor keeps room within the scaling limits for an item whose nodes the cloud refuses, and for the gangs that were skipped because
 // they are equal to it.
 func (d *decision) keepRoomFor(first *queue.Item) {
-	items := []*queue.Item{first}
-	for _, e := range d.equivalents {
-		if e.to == first.Gang {
-			items = append(items, e.items...)
-		}
-	}
-	for _, item := range items {
+	for _, item := range append([]*queue.Item{first}, d.skippedFor(first.Gang)...) {
 		if d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(item.Pods) {
 			return
 		}
 	}
+}
+
+// skippedFor returns the items that were not tried because they are equal to a gang that could not be scheduled.
+func (d *decision) skippedFor(g *gang.Info) (items []*queue.Item) {
+	for _, e := range d.equivalents {
+		if e.to == g {
+			items = append(items, e.items...)
+		}
+	}
+	return items
 }
 
 // unavailable returns the results for the items that are waiting because no nodes can be bought for them. Minimums come before elastic

@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // keepOrTerminateNodes decides what happens to the nodes that no gang uses. It keeps and buys the nodes that CapacityBuffers and warm
@@ -159,6 +160,10 @@ func (d *decision) placeForRetry() {
 	}
 	slices.SortFunc(retrying, func(a, b *facts.Outcome) int { return cmp.Compare(a.ID, b.ID) })
 	for _, o := range retrying {
-		_, _ = d.nodes.PlaceSome(o.Missing, cluster.Search{Gang: o.Info}) // This places as many as fit.
+		for _, item := range append([]*queue.Item{{Gang: o.Info, Pods: o.Missing}}, d.skippedFor(o.Info)...) {
+			if placed, _ := d.nodes.PlaceSome(item.Pods, cluster.Search{Gang: item.Gang}); placed == 0 {
+				break
+			}
+		}
 	}
 }
