@@ -53,7 +53,8 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 		case plan.Suspend: // An idle gang is only suspended, and has no Evict step.
 			if g, beneficiary := c.gang(s.Gang), c.gang(s.Beneficiary); s.Mode == snapshot.SuspendedIdle && g != nil && beneficiary != nil {
 				d.leaving = append(d.leaving, g.running()...)
-				d.evictions = append(d.evictions, eviction{victim: victim{g, g.running()}, beneficiary: beneficiary})
+				// Other gangs may get the capacity of its elastic workers.
+				d.evictions = append(d.evictions, eviction{victim: victim{g, g.running()}, beneficiary: beneficiary, isShared: true})
 			}
 		case plan.Bind:
 			for _, a := range s.Assignments {

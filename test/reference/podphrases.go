@@ -46,9 +46,9 @@ var podPhrases = []phrase{
 				evicted, isShared = append(evicted, e.pods...), isShared || e.isShared
 			}
 		}
-		if len(evicted) == 0 { // A gang below its minimum may give way to several others, but the step names only the first.
+		if len(evicted) == 0 { // A gang that is idle or below its minimum may give way to several others, but the step names only the first.
 			for _, e := range s.evictions {
-				if len(e.gang.missing()) > 0 {
+				if e.isShared || len(e.gang.missing()) > 0 {
 					isBetween(s, 1, 1, len(s.leaving))
 					return
 				}
