@@ -75,6 +75,17 @@ func (c *cluster) maxNodes(g *simulate.Group) int {
 	return most
 }
 
+// roomIn returns how many nodes may be added to a group beside a placement. In a group with several zones, an empty node can be exchanged
+// for one in another zone.
+func (c *cluster) roomIn(g *simulate.Group, all placement) int {
+	room := c.maxNodes(g) - len(g.Instances)
+	if len(g.Zones) > 1 {
+		kept := c.keptNodes(all)
+		room += len(slices.DeleteFunc(slices.Clone(c.nodes), func(n *node) bool { return n.group != g || slices.Contains(kept, n) }))
+	}
+	return room
+}
+
 // scalingLimit is one set of limits on the purchases for a queue.
 type scalingLimit struct {
 	*v1alpha1.Scaling
@@ -113,6 +124,9 @@ func (c *cluster) mayBuy(g *gang, all placement) bool {
 		usesGPU := func(a assignment) bool { return a.node == n && a.pod.needs.gpu > 0 }
 		if n.capacity.gpu > 0 && !slices.ContainsFunc(all, usesGPU) {
 			return false // GPU nodes are not bought for pods without GPUs.
+		}
+		if len(slices.DeleteFunc(slices.Clone(added), func(other *node) bool { return other.group != n.group })) > c.roomIn(n.group, all) {
+			return false
 		}
 	}
 	kept := c.keptNodes(all)

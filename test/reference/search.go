@@ -211,7 +211,7 @@ func (s *search) nodesFor(p *pod) []*node {
 	nodes = append(nodes, added...)
 	for _, g := range s.groups() {
 		count := len(slices.DeleteFunc(slices.Clone(added), func(n *node) bool { return n.group != g }))
-		if len(g.Instances)+count >= s.maxNodes(g) {
+		if count >= s.roomIn(g, s.placed) {
 			continue
 		}
 		for _, zone := range s.zonesOnOffer(g) {
