@@ -297,8 +297,10 @@ func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 		}
 		for tried := []*Victim(nil); len(tried) < maxSets; {
 			one := s.cheapest(p.Request, func(v *Victim) bool {
-				return !slices.ContainsFunc(tried, v.isSame) &&
-					slices.ContainsFunc(v.nodes, func(node string) bool { return s.suffices(p, s.Nodes.ByName[node], v) })
+				return !slices.ContainsFunc(tried, v.isSame) && slices.ContainsFunc(v.nodes, func(node string) bool {
+					n := s.Nodes.ByName[node]
+					return s.suffices(p, n, v) && s.allowedOn(p, n)(v)
+				})
 			})
 			if one == nil || !yield([]*Victim{one}, nil) {
 				return

@@ -105,19 +105,23 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 		return victimSet{node: node}
 	}
+	return s.smallestSet(node, s.allowedOn(p, n), func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
+}
+
+// allowedOn returns a function that reports whether a victim has to give way to a pod on a node. Only what the node lacks is contested, so
+// a queue does not lose its GPUs because it is above its quota of a resource that is plentiful.
+func (s *search) allowedOn(p needyPod, n *cluster.Node) func(*Victim) bool {
 	contested, isShort := contestedOn(n, p.RequestOn(n.Node))
-	return s.smallestSet(node,
-		func(v *Victim) bool {
-			short := contested
-			switch {
-			case v.Request.MilliGPU > 0: // Free GPUs are of no use to the gang while the victim holds the CPUs that it also needs.
-				short.MilliGPU = s.Request.MilliGPU
-			case isShort: // It may hold the CPUs or the memory that the pod needs beside the GPUs.
-				short.MilliGPU = 0
-			}
-			return s.mayEvict(v, short)
-		},
-		func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
+	return func(v *Victim) bool {
+		short := contested
+		switch {
+		case v.Request.MilliGPU > 0: // Free GPUs are of no use to the gang while the victim holds the CPUs that it also needs.
+			short.MilliGPU = s.Request.MilliGPU
+		case isShort: // It may hold the CPUs or the memory that the pod needs beside the GPUs.
+			short.MilliGPU = 0
+		}
+		return s.mayEvict(v, short)
+	}
 }
 
 // smallestSet returns a sufficient set of allowed victims on a node. If elastic replicas are not enough, it tries evicting their whole
