@@ -56,9 +56,11 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 	return !isNeeded && d.placeTogether(waiting)
 }
 
-// buysInVain reports whether the pods of a gang's purchase now fit without it, as they may after evictions for other gangs.
+// buysInVain reports whether the pods of a gang's purchase now fit without it. That can happen after evictions for other gangs, or
+// when other pods that they depend on have been placed after them.
 func (d *decision) buysInVain(o *facts.Outcome) bool {
-	if o.Purchase == nil || o.Purchase.OwnNodes || len(d.evictions) == 0 || o.Purchase.Pods() == nil {
+	if o.Purchase == nil || o.Purchase.OwnNodes || o.Purchase.Pods() == nil ||
+		len(d.evictions) == 0 && !slices.ContainsFunc(o.Purchase.Pods(), (*snapshot.Pod).DependsOnOthers) {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
