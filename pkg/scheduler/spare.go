@@ -20,7 +20,10 @@ func (d *decision) spareVictims() {
 	if len(waiting) < 2 {
 		return
 	}
-	for _, e := range slices.Clone(d.evictions) {
+	// The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come first.
+	whole := slices.DeleteFunc(slices.Clone(d.evictions), func(e facts.Eviction) bool { return !e.Whole })
+	parts := slices.DeleteFunc(slices.Clone(d.evictions), func(e facts.Eviction) bool { return e.Whole })
+	for _, e := range append(whole, parts...) {
 		checkpoint := d.journal.Checkpoint()
 		if e.Item == nil || !d.canDoWithout(e, waiting) {
 			d.journal.Rollback(checkpoint)
