@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -19,6 +20,12 @@ type hold struct {
 	pods []*snapshot.Pod
 	// upTo is the latest availability that the pods may be moved to.
 	upTo cluster.Availability
+	// accept limits the nodes that the pods may be moved to, unless it is nil.
+	accept func(*cluster.Node) bool
+}
+
+func (h hold) search() cluster.Search {
+	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Accept: h.accept}
 }
 
 // maxRearrangedPods limits how many pods are placed again in order to save a purchase or an eviction.
@@ -63,6 +70,16 @@ func (d *decision) movableHolds() []hold {
 	return slices.DeleteFunc(slices.Clone(d.holds), func(h hold) bool { return d.claimOf(h.item.Gang) == relocated })
 }
 
+// holdsOfMoved returns holds for the victims that this decision moves to other nodes, apart from one, which may be nil.
+func (d *decision) holdsOfMoved(except *preempt.Victim) (holds []hold) {
+	for _, e := range d.evictions {
+		if e.Relocates && e.Successors == nil && e.Victim != except {
+			holds = append(holds, hold{&queue.Item{Gang: e.Gang}, e.Pods, cluster.Terminating, e.MayMoveTo})
+		}
+	}
+	return holds
+}
+
 // moveHolds is the strategy for an item that fits on free or terminating capacity if the pods that other gangs have not bound yet go to
 // other nodes.
 func (d *decision) moveHolds(item *queue.Item) facts.Result {
@@ -75,7 +92,7 @@ func (d *decision) moveHolds(item *queue.Item) facts.Result {
 	}
 	d.release(others)
 	fits := func(upTo cluster.Availability) bool {
-		return d.placeTogether(append([]hold{{item, item.Pods, upTo}}, others...))
+		return d.placeTogether(append([]hold{{item: item, pods: item.Pods, upTo: upTo}}, others...))
 	}
 	result := facts.Result{Reason: plan.Running, Holds: true}
 	if !fits(cluster.Free) {
@@ -125,8 +142,9 @@ func (d *decision) placeNested(holds []hold) bool {
 	if len(holds) == 0 {
 		return true
 	}
-	h := holds[0]
-	ok, _ := d.nodes.Place(h.pods, cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Then: func() bool { return d.placeNested(holds[1:]) }})
+	search := holds[0].search()
+	search.Then = func() bool { return d.placeNested(holds[1:]) }
+	ok, _ := d.nodes.Place(holds[0].pods, search)
 	return ok
 }
 
@@ -134,7 +152,7 @@ func (d *decision) placeNested(holds []hold) bool {
 func (d *decision) placeInOrder(holds []hold) (failed int) {
 	checkpoint := d.journal.Checkpoint()
 	failed = slices.IndexFunc(holds, func(h hold) bool {
-		ok, _ := d.nodes.Place(h.pods, cluster.Search{UpTo: h.upTo, Gang: h.item.Gang}) // An error is reported at the item's own turn.
+		ok, _ := d.nodes.Place(h.pods, h.search()) // An error is reported at the item's own turn.
 		return !ok
 	})
 	if failed >= 0 {

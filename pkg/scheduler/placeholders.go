@@ -50,7 +50,7 @@ func (d *decision) placeholdersOfVacated(turns []turn) map[*gang.Info][]snapshot
 			continue
 		}
 		if item := d.nextItem(t.gang); d.isPermitted(item) {
-			holds = append(holds, hold{item, item.Pods, cluster.Terminating})
+			holds = append(holds, hold{item: item, pods: item.Pods, upTo: cluster.Terminating})
 		}
 	}
 	if len(holds) < 2 || !areFew(holds) {

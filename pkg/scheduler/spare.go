@@ -46,6 +46,7 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 	if stopsAnyway || !e.Relocates && d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
 		return false
 	}
+	waiting = slices.Concat(waiting, d.holdsOfMoved(e.Victim))
 	d.release(waiting)
 	if e.Relocates {
 		d.preemption.Stay(e.Victim)
@@ -67,7 +68,8 @@ func (d *decision) buysInVain(o *facts.Outcome) bool {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	holds := append(d.movableHolds(), hold{&queue.Item{Gang: o.Info}, o.Purchase.Pods(), cluster.Booting})
+	holds := slices.Concat(d.movableHolds(), d.holdsOfMoved(nil),
+		[]hold{{item: &queue.Item{Gang: o.Info}, pods: o.Purchase.Pods(), upTo: cluster.Booting}})
 	d.release(holds)
 	return d.placeTogether(holds)
 }

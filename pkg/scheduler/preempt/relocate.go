@@ -55,17 +55,17 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods > maxRelocated {
 			return false, nil
 		}
-		ok, err := s.PlaceAgain(v, cluster.Search{
-			UpTo: cluster.Terminating,
-			Accept: func(n *cluster.Node) bool {
-				return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
-			},
-		})
+		ok, err := s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating, Accept: v.MayMoveTo})
 		if !ok {
 			return false, err
 		}
 	}
 	return true, nil
+}
+
+// MayMoveTo reports whether a relocated victim may go to a node. Pods that share a GPU may move to another GPU of their own node.
+func (v *Victim) MayMoveTo(n *cluster.Node) bool {
+	return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
 }
 
 // PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.
