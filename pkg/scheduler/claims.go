@@ -20,10 +20,9 @@ type claim int
 
 const (
 	relocated   claim = iota // The gang was evicted because it fits elsewhere.
-	vacated                  // Other pods were evicted for the gang's minimum.
+	vacated                  // Other pods were evicted for the gang.
 	resumed                  // capmgr has resumed the gang, and its pods are being created.
 	lostMembers              // The gang runs with fewer pods than its minimum.
-	growing                  // Other pods were evicted for the gang's elastic pods.
 	granted                  // The gang was granted more workers, and they are being created.
 	purchased                // Nodes have been bought for the gang.
 	planned                  // The last decision reserved capacity for the gang, or promised it booting nodes (see claimBooting).
@@ -35,8 +34,6 @@ func (d *decision) claimOf(g *gang.Info) claim {
 	switch {
 	case slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(g, r) }):
 		return relocated
-	case !g.VictimsEvictedAt.IsZero() && g.HasMinimum:
-		return growing
 	case !g.VictimsEvictedAt.IsZero():
 		return vacated
 	case !g.Ray.ResumedAt.IsZero() && !g.HasMinimum:
@@ -160,7 +157,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		if !result.Holds {
 			if c == planned && result.OverBudget == nil {
 				d.reserve(item)
-			} else if c <= vacated || c == growing {
+			} else if c <= vacated {
 				d.holdRoom(item)
 			}
 			continue

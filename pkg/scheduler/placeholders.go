@@ -41,18 +41,29 @@ func (d *decision) placeholdersOfIncomplete(complete []*snapshot.CapacityRequest
 }
 
 // placeholdersOfVacated handles gangs for which others were evicted in different decisions. If the first one chose its nodes freely, it
-// might take the capacity that was vacated for a later one, which would then evict again. In that case, all of them get placeholders on
-// nodes where they fit together.
+// might take the capacity that was vacated for a later one, which would then evict again. It might also take the capacity that was held for
+// the missing pods of a running gang. In that case, all of them get placeholders on nodes where they fit together.
 func (d *decision) placeholdersOfVacated(turns []turn) map[*gang.Info][]snapshot.PlannedChange {
-	var holds []hold
+	var all, minimums []hold
 	for _, t := range turns {
-		if t.claim != vacated || d.purchases[t.gang.ID] != nil {
+		if t.claim != vacated && t.claim != lostMembers || d.purchases[t.gang.ID] != nil {
 			continue
 		}
-		if item := d.nextItem(t.gang); d.isPermitted(item) {
-			holds = append(holds, hold{item: item, pods: item.Pods, upTo: cluster.Terminating})
+		if item := d.nextItem(t.gang); item != nil && d.isPermitted(item) {
+			all = append(all, hold{item: item, pods: item.Pods, upTo: cluster.Terminating})
+			if t.claim == vacated && item.Unit == nil {
+				minimums = append(minimums, all[len(all)-1])
+			}
 		}
 	}
+	if placeholders := d.placeholdersOf(all); placeholders != nil || len(minimums) == len(all) {
+		return placeholders
+	}
+	return d.placeholdersOf(minimums)
+}
+
+// placeholdersOf places some holds if they fit together, but not in their order. Otherwise, it returns nil.
+func (d *decision) placeholdersOf(holds []hold) map[*gang.Info][]snapshot.PlannedChange {
 	if len(holds) < 2 || !areFew(holds) {
 		return nil
 	}
