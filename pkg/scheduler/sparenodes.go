@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -149,19 +148,17 @@ func (d *decision) reachedLimits() (limits []*scaling.ExceededLimit) {
 // retryWindow is the longest back-off for which idle nodes are kept. See placeForRetry.
 const retryWindow = 10 * time.Minute
 
-// placeForRetry handles gangs whose nodes cannot be bought for a short time. It places as many of their pods as fit, which keeps the idle
-// nodes that they will also need from being terminated and then bought again.
+// placeForRetry handles pods whose nodes cannot be bought for a short time. It places as many of them as fit, which keeps the idle nodes
+// that they will also need from being terminated and then bought again.
 func (d *decision) placeForRetry() {
-	var retrying []*facts.Outcome
-	for _, o := range d.outcomes {
-		if u := o.Result.Unavailable; u != nil && u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow {
-			retrying = append(retrying, o)
+	for _, r := range d.unavailable() {
+		if until := r.Unavailable.Until(); !until.After(d.now) || until.Sub(d.now) > retryWindow {
+			continue
 		}
-	}
-	slices.SortFunc(retrying, func(a, b *facts.Outcome) int { return cmp.Compare(a.ID, b.ID) })
-	for _, o := range retrying {
-		for _, item := range append([]*queue.Item{{Gang: o.Info, Pods: o.Missing}}, d.skippedFor(o.Info)...) {
-			if placed, _ := d.nodes.PlaceSome(item.Pods, cluster.Search{Gang: item.Gang}); placed == 0 {
+		for _, item := range append([]*queue.Item{r.Item}, d.skippedFor(r.Item.Gang)...) {
+			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.
+			search := cluster.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0}
+			if placed, _ := d.nodes.PlaceSome(item.Pods, search); placed == 0 {
 				break
 			}
 		}
