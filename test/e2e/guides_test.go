@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/test/docs"
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 	"github.com/capmgr/capmgr/test/fakes/fakedashboard"
@@ -75,8 +76,6 @@ func TestGettingStartedOnEKS(t *testing.T) {
 		t.Fatal(err)
 	}
 	aws := awsForEKS(config)
-	// These delays are long enough to see the training job wait.
-	aws.Delays.Ready, aws.Delays.GPU = fakeaws.For(5*time.Second), fakeaws.For(5*time.Second)
 
 	dashboards, err := fakedashboard.Start(t.Context())
 	if err != nil {
@@ -159,7 +158,12 @@ func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 	if err := s.AwaitWebhook(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range commands {
+	for k, c := range commands {
+		if k+1 < len(commands) && showsBoot(commands[k+1]) {
+			if _, err := s.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.StalledBoot}); err != nil {
+				t.Fatal(err)
+			}
+		}
 		c.Text = strings.ReplaceAll(c.Text, samples, s.SamplePath("")+"/")
 		timeout := 10 * time.Minute // as long as nodes may take to boot and to be terminated, on a busy machine
 		if c.Output != "" {
@@ -168,6 +172,9 @@ func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 		ctx, cancel := context.WithTimeout(t.Context(), timeout)
 		err := c.Run(ctx, dir, append(s.AdminEnvironment(), "HOME="+dir))
 		cancel()
+		if err == nil && showsBoot(c) {
+			err = s.AWS.Clear(t.Context(), "")
+		}
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -176,6 +183,9 @@ func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 		}
 	}
 }
+
+// showsBoot reports whether the output of a command shows a workload that waits for its nodes. They must not be usable before it has run.
+func showsBoot(c docs.Command) bool { return strings.Contains(c.Output, string(plan.WaitingForNodes)) }
 
 func (s *testEnv) kubectl(t *testing.T, args ...string) {
 	t.Helper()

@@ -19,6 +19,15 @@ func (w *state) startBoot(i *instance) {
 	ready := launch + d.Ready.of() + w.jitter(d)
 	gpu := ready + d.GPU.of() + w.jitter(d)
 	w.during(i, launch+i.group.cfg.LifecycleHooks.of(), w.inService)
+	w.continueBoot(i, ready, gpu)
+}
+
+// continueBoot schedules the steps that make an instance a node, as soon as no fault stalls its boot.
+func (w *state) continueBoot(i *instance, ready, gpu time.Duration) {
+	if w.faults.triggerInstanceFault(StalledBoot, i.group, w.clock.Now()) != nil {
+		w.during(i, time.Second, func(i *instance) { w.continueBoot(i, ready, gpu) })
+		return
+	}
 	w.during(i, ready, w.join)
 	w.during(i, gpu, w.advertise)
 }

@@ -20,6 +20,8 @@ const (
 	BootDelays FaultKind = "bootDelays"
 	// NeverJoins launches instances that never become nodes.
 	NeverJoins FaultKind = "neverJoins"
+	// StalledBoot keeps instances from becoming nodes for as long as the fault lasts.
+	StalledBoot FaultKind = "stalledBoot"
 	// NoGPUs lets nodes join that never advertise GPUs.
 	NoGPUs FaultKind = "noGPUs"
 	// Throttle refuses calls because there were too many.
@@ -33,7 +35,7 @@ const (
 )
 
 var faultKinds = []FaultKind{
-	InsufficientCapacity, QuotaExceeded, BootDelays, NeverJoins, NoGPUs, Throttle, Refuse, SlowResponse, LostResponse,
+	InsufficientCapacity, QuotaExceeded, BootDelays, NeverJoins, StalledBoot, NoGPUs, Throttle, Refuse, SlowResponse, LostResponse,
 }
 
 // Fault describes what goes wrong, where, and how often. An empty condition matches everything.
