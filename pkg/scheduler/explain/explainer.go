@@ -53,6 +53,7 @@ type Explainer struct {
 	borrowerTexts   map[borrowerKey]message.Text
 	limitUsers      map[limitKey][]scaling.User
 	limitTexts      map[scaling.ExceededLimit]message.Text
+	raiseTexts      map[scaling.ExceededLimit]message.Text
 	obstacleTexts   obstacleTexts
 	terminating     []*gang.Info // These gangs have terminating pods.
 	nodesTexts      map[nodesKey]message.Text
@@ -69,6 +70,7 @@ func New(d Decision) *Explainer {
 		borrowerTexts: map[borrowerKey]message.Text{},
 		limitUsers:    map[limitKey][]scaling.User{},
 		limitTexts:    map[scaling.ExceededLimit]message.Text{},
+		raiseTexts:    map[scaling.ExceededLimit]message.Text{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]message.Text{},
 		resultTexts:   make(map[*facts.Outcome]*resultTexts, len(d.Outcomes)),

@@ -87,6 +87,16 @@ func (x *Explainer) exceededLimitText(r *facts.Result) message.Text {
 	return text
 }
 
+// raiseAdvice says which setting would have to be raised. Many gangs usually get the same advice.
+func (x *Explainer) raiseAdvice(l *scaling.ExceededLimit) message.Text {
+	text, isKnown := x.raiseTexts[*l]
+	if !isKnown {
+		text = message.Format("An administrator can raise %s", Setting(l))
+		x.raiseTexts[*l] = text
+	}
+	return text
+}
+
 // purchaseLimitText says how many nodes are needed, which limit on purchases is in the way, and who uses it.
 func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Text {
 	more, used := moreNodesText(l), ""

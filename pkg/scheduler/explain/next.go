@@ -57,7 +57,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxMonthlyCost {
 			return buyAfterResetSteps(l)
 		}
-		advice = message.Format("An administrator can raise %s", Setting(r.Unavailable.Limit))
+		advice = x.raiseAdvice(r.Unavailable.Limit)
 		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
 			return message.Plain("capmgr buys the nodes when the hourly limit allows it"), advice
 		}

@@ -8,34 +8,56 @@ import (
 // Phrases keeps the texts that are the same in every decision. Each decision writes the statuses of the first gangs of every queue
 // again, and would spend much of its time on these texts.
 type Phrases struct {
-	places map[string]*[maxPlaces + 2]placed
+	queues map[string]*queuePhrases
+}
+
+// queuePhrases has the texts for the waiting gangs of one queue.
+type queuePhrases struct {
+	overShare message.Text
+
+	places               [maxPlaces + 2]pair
+	borrower, withOthers pair
+}
+
+// pair remembers the last two texts that were joined.
+type pair struct{ first, second, both message.Text }
+
+// sentences is like message.Sentences.
+func (p *pair) sentences(first, second message.Text) message.Text {
+	if !p.first.Equal(first) || !p.second.Equal(second) {
+		*p = pair{first, second, message.Sentences(first, second)}
+	}
+	return p.both
 }
 
 // Keep discards the phrases for queues that are not in a tree.
 func (p *Phrases) Keep(queues *queue.Tree) {
-	for name := range p.places {
+	for name := range p.queues {
 		if queues.ByName[name] == nil {
-			delete(p.places, name)
+			delete(p.queues, name)
 		}
 	}
 }
 
-// placed has the sentences about what happens next to a gang, without and with its place in the queue.
-type placed struct{ next, withPlace message.Text }
+func (p *Phrases) of(name string) *queuePhrases {
+	q := p.queues[name]
+	if q == nil {
+		if p.queues == nil {
+			p.queues = map[string]*queuePhrases{}
+		}
+		q = &queuePhrases{overShare: message.Format("That would put %s over its own quota and fair share", message.Queue(name))}
+		p.queues[name] = q
+	}
+	return q
+}
 
 // withPlace tells a gang behind the first one its place in a queue, followed by the sentences in next.
 func (p *Phrases) withPlace(name string, place int, next message.Text) message.Text {
-	if p.places[name] == nil {
-		if p.places == nil {
-			p.places = map[string]*[maxPlaces + 2]placed{}
-		}
-		p.places[name] = new([maxPlaces + 2]placed)
+	known := &p.of(name).places[min(place, maxPlaces+1)]
+	if known.first.IsZero() {
+		return known.sentences(placeText(name, place), next)
 	}
-	known := &p.places[name][min(place, maxPlaces+1)]
-	if known.withPlace.IsZero() || !known.next.Equal(next) {
-		*known = placed{next, message.Sentences(placeText(name, place), next)}
-	}
-	return known.withPlace
+	return known.sentences(known.first, next)
 }
 
 func placeText(name string, place int) message.Text {

@@ -57,16 +57,16 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		if quota || len(users) == 0 || fair && resource.Of(theirs.Allocated) > resource.Of(theirs.Keeps) {
 			break // The shares do not protect that queue.
 		}
-		why := message.Plain("That queue is within its fair share")
+		why, phrases := message.Plain("That queue is within its fair share"), x.Phrases.of(own.Name)
 		if !fair {
-			why = message.Format("That would put %s over its own quota and fair share", message.Queue(own.Name))
+			why = phrases.overShare
 		}
 		key := borrowerKey{theirs, resource}
 		if _, isKnown := x.borrowerTexts[key]; !isKnown { // Most waiting gangs name the same borrower.
 			x.borrowerTexts[key] = message.Format("It cannot preempt %s, although %s exceeds its quota",
 				users[0].gang.Ref().Mention(), queueOfVictim(theirs))
 		}
-		return message.Sentences(x.borrowerTexts[key], why)
+		return phrases.borrower.sentences(x.borrowerTexts[key], why)
 	}
 	return message.Text{}
 }

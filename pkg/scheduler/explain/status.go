@@ -141,7 +141,7 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs)), t.message)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
-		t.withOthers = message.Sentences(t.message, x.othersText(r))
+		t.withOthers = x.Phrases.of(g.Queue).withOthers.sentences(t.message, x.othersText(r))
 	}
 	return t
 }
