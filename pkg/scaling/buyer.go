@@ -84,6 +84,7 @@ type boughtNode struct {
 // choices returns the purchase's offers in all tiers. The last resort is offered only to a running gang that is below its minimum, and
 // would be stopped without replacement nodes.
 func (p *Purchase) choices() (choices []choice) {
+	choices = make([]choice, 0, len(p.offers))
 	for rank, o := range p.offers {
 		choices = append(choices, choice{o, regularTier, rank})
 		if reserved := o; o.reserved != nil {
@@ -220,6 +221,9 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 
 // tally adds nodes of a choice to the purchase, or takes them out again.
 func (b *buyer) tally(c *choice, nodes int) {
+	if b.nodes == nil { // Most purchases stay empty.
+		b.nodes, b.reserved = map[pool]int{}, map[pool]int{}
+	}
 	b.nodes[c.pool()] += nodes
 	if c.tier == reservedTier {
 		b.reserved[c.pool()] += nodes

@@ -45,6 +45,8 @@ type usage struct {
 	total int
 	// recent counts the nodes that were bought within snapshot.PurchaseWindow.
 	recent int
+	// limits is nil until Limits.limitsAlong needs it.
+	limits []QueueLimits
 }
 
 // LimitKind identifies the limit that a purchase would exceed.

@@ -3,6 +3,7 @@ package scaling
 import (
 	"cmp"
 	"iter"
+	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -92,9 +93,9 @@ func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
 // exceededOfQueues returns the first limit of a queue or its ancestors that a purchase would exceed. If the same kind of limit is set more
 // than once, it returns the strictest value.
 func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int) (first *ExceededLimit) {
-	allowed := len(queues) == 0
-	for limits := range AllLimitsOf(l.snapshot, queues) {
-		allowed = true
+	all := l.limitsAlong(queues)
+	for k := range all {
+		limits := &all[k]
 		e := ExceededLimit{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
 		if limits.Invalid == "" && !l.exceedsQueue(&e, limits.Queue, limits.PurchaseLimits) {
 			continue
@@ -103,8 +104,20 @@ func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count 
 			first = new(e)
 		}
 	}
-	if !allowed {
+	if len(all) == 0 && len(queues) > 0 {
 		return &ExceededLimit{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}
 	}
 	return first
+}
+
+// limitsAlong is like AllLimitsOf, but remembers the result for each queue.
+func (l *Limits) limitsAlong(path []string) []QueueLimits {
+	if len(path) == 0 {
+		return nil
+	}
+	u := l.of(path[0])
+	if u.limits == nil {
+		u.limits = slices.AppendSeq([]QueueLimits{}, AllLimitsOf(l.snapshot, path))
+	}
+	return u.limits
 }

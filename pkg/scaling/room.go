@@ -136,14 +136,17 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
 }
 
 // IgnoreBackoffs lets a purchase that is only tried out use the offers that are backing off. It reports whether there are any.
-func (p *Purchase) IgnoreBackoffs() (found bool) {
+func (p *Purchase) IgnoreBackoffs() bool {
+	if !slices.ContainsFunc(p.offers, func(o Offer) bool { return o.Unavailable == BackingOff }) {
+		return false
+	}
 	p.offers = slices.Clone(p.offers)
 	for k := range p.offers {
 		if p.offers[k].Unavailable == BackingOff {
-			p.offers[k].Unavailable, found = Available, true
+			p.offers[k].Unavailable = Available
 		}
 	}
-	return found
+	return true
 }
 
 // tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again
