@@ -134,16 +134,32 @@ func (d *decision) placeTogether(holds []hold) bool {
 		}
 		holds = slices.Concat(holds[failed:failed+1], holds[:failed], holds[failed+1:])
 	}
-	return d.placeNested(holds)
+	if len(holds) > maxNestedHolds {
+		return false
+	}
+	began := d.nodes.Evaluated
+	defer func() { d.nestedWork += d.nodes.Evaluated - began }()
+	return d.placeNested(holds, began+maxNestedWork-d.nestedWork)
 }
 
-// placeNested places the first hold so that the others fit after it.
-func (d *decision) placeNested(holds []hold) bool {
+// Each hold multiplies the attempts of the holds before it, so the budgets of the single searches do not limit a nested search.
+const (
+	maxNestedHolds = 8
+	// maxNestedWork limits the nodes that all nested searches of a decision evaluate.
+	maxNestedWork = 20_000
+)
+
+// placeNested places the first hold so that the others fit after it. It gives up when Model.Evaluated reaches the limit.
+func (d *decision) placeNested(holds []hold, limit int64) bool {
 	if len(holds) == 0 {
 		return true
 	}
+	if d.nodes.Evaluated >= limit {
+		d.nodes.CutShort = true
+		return false
+	}
 	search := holds[0].search()
-	search.Then = func() bool { return d.placeNested(holds[1:]) }
+	search.Then = func() bool { return d.placeNested(holds[1:], limit) }
 	ok, _ := d.nodes.Place(holds[0].pods, search)
 	return ok
 }
