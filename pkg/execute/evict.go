@@ -75,6 +75,9 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 		}
 		c.AssumeEvictionRequested(uids)
 		if s.Beneficiary.UID == "" {
+			if s.Whole {
+				c.RecordStop(s.Gang.GangID(), now)
+			}
 			continue
 		}
 		last := c.RecordPreemption(s.Beneficiary.GangID(), now)

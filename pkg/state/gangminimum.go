@@ -62,6 +62,7 @@ func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 	if complete {
 		if confirmed { // Otherwise, each attempt to bind the missing pods would restart the grace period.
 			r.saved.BelowMinimumSince, r.saved.PartlyBound, r.wasComplete = time.Time{}, false, true
+			r.forgetFalseStarts(g)
 		}
 		return
 	}

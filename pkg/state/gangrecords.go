@@ -24,6 +24,7 @@ type gangRecord struct {
 	preemptedFor string // See snapshot.Gang.
 	resumedAt    time.Time
 	startBackoff *startBackoff
+	falseStarts  falseStarts
 	volumes      awaitedVolumes
 	run          *run // This is nil if the gang's runtime is not measured.
 

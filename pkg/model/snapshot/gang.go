@@ -191,6 +191,8 @@ const (
 	ShareGPU    StartAction = "share-gpu"
 	BindVolume  StartAction = "bind-volume"
 	BindPod     StartAction = "bind"
+	// ReachMinimum fails if the later pods of a gang do not fit after its first ones have been bound.
+	ReachMinimum StartAction = "reach-minimum"
 )
 
 // Ref returns the owner of the gang.

@@ -176,6 +176,9 @@ func startFailedTexts(g *gang.Info) resultTexts {
 	case snapshot.ResumeOwner:
 		t.message = message.Format("the API server refused to resume its owner%s", quote(g, f.Message))
 		t.advice = message.Plain("Check the admission policies for " + g.Kind)
+	case snapshot.ReachMinimum:
+		t.message = message.Plain("it has been stopped several times in a row, because its later pods did not fit after the first ones had started")
+		t.advice = message.Plain("Check the constraints that its operator or a webhook adds to the later pods")
 	case snapshot.BindPod:
 		var where message.Text
 		if f.Node != "" {

@@ -19,7 +19,7 @@ func (stranger) Sees(message.Object) bool { return false }
 // Scenarios never reach some causes, so this test words all of them. Everything that comes from the cluster, apart from
 // the namespace and the pods of the gang itself, has "secret" in it.
 func TestEveryCauseHidesNamesAndQuotes(t *testing.T) {
-	actions := []snapshot.StartAction{snapshot.ResumeOwner, snapshot.ShareGPU, snapshot.BindVolume, snapshot.BindPod}
+	actions := []snapshot.StartAction{snapshot.ResumeOwner, snapshot.ShareGPU, snapshot.BindVolume, snapshot.BindPod, snapshot.ReachMinimum}
 	for _, cause := range facts.Causes() {
 		for _, action := range actions {
 			g := &gang.Info{Gang: &snapshot.Gang{
