@@ -67,7 +67,8 @@ func startKubelet(t *testing.T, dir string) (k *kubelet, stop func()) {
 	return k, stop
 }
 
-// plugin returns a client for the next plugin that registers.
+// plugin returns a client for the next plugin that registers. Like a kubelet, the client waits for the socket to appear, because a
+// plugin can register before it has noticed that its socket was deleted.
 func (k *kubelet) plugin(t *testing.T) api.DevicePluginClient {
 	t.Helper()
 	var request *api.RegisterRequest
@@ -80,7 +81,7 @@ func (k *kubelet) plugin(t *testing.T) api.DevicePluginClient {
 		t.Errorf("registered %s with version %s", request.GetResourceName(), request.GetVersion())
 	}
 	conn, err := grpc.NewClient("unix:"+filepath.Join(k.dir, request.GetEndpoint()),
-		grpc.WithTransportCredentials(insecure.NewCredentials()))
+		grpc.WithTransportCredentials(insecure.NewCredentials()), grpc.WithDefaultCallOptions(grpc.WaitForReady(true)))
 	if err != nil {
 		t.Fatal(err)
 	}
