@@ -124,6 +124,8 @@ var events = map[string]struct {
 
 	"resize": {2, "pod/NAME cpu|memory=QUANTITY...: resize its first container in place, if it runs and its node has room",
 		resize},
+	"inject-selector": {2, "PREFIX KEY=VALUE: from now on, a webhook adds a node selector to new pods whose names begin so",
+		injectSelector},
 	"ungate":         {1, "PREFIX...: from now on, remove the scheduling gates of the pods whose names begin so", ungate},
 	"volume":         {2, "CLAIM ZONE [LABEL]: create a PersistentVolumeClaim that is bound to a volume in that zone", volume},
 	"claim-template": {2, "NAME GPUS: create a ResourceClaimTemplate for GPUs of the DRA driver", claimTemplate},

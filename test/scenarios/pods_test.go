@@ -10,6 +10,7 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/test/framework/invariants"
@@ -63,6 +64,16 @@ func hasRoomFor(s *scenario, resized *corev1.Pod) bool {
 func ungate(s *scenario, args []string) (string, error) {
 	s.ungated = append(s.ungated, args...)
 	return "", nil
+}
+
+func injectSelector(s *scenario, args []string) (string, error) {
+	selector, err := labels.ConvertSelectorToLabelsMap(args[1])
+	s.world.OtherWebhooks = append(s.world.OtherWebhooks, func(p *corev1.Pod) {
+		if strings.HasPrefix(p.Name, args[0]) {
+			p.Spec.NodeSelector = labels.Merge(p.Spec.NodeSelector, selector)
+		}
+	})
+	return "", err
 }
 
 // removeGates acts as the controller that owns the scheduling gates. It also serves the pods that are created later.

@@ -30,6 +30,8 @@ type APIServer struct {
 	// WebhookStopped keeps capmgr's webhook from preparing new pods. The pods of RayClusters then get the scheduler
 	// name default-scheduler.
 	WebhookStopped bool
+	// OtherWebhooks change each new pod, like the admission webhooks of other products.
+	OtherWebhooks []func(*corev1.Pod)
 	// PodInterval is the pause between two pods of one owner. If it is zero, controllers create their pods at once.
 	PodInterval time.Duration
 
@@ -69,6 +71,9 @@ func (a *APIServer) putPod(p *corev1.Pod) {
 		if !a.WebhookStopped {
 			a.handOver(p)
 			admitSharing(p)
+		}
+		for _, mutate := range a.OtherWebhooks {
+			mutate(p)
 		}
 		snapshot.SetDefaultRequests(&p.Spec)
 	} else {
