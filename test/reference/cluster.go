@@ -56,6 +56,11 @@ type pod struct {
 	sharedGPU string
 	// claimsGPUs is true if the pod gets its GPUs through a ResourceClaim.
 	claimsGPUs bool
+
+	// stage is 0 for a pod that exists or is about to be created. A pod is created only after those of lower stages have been bound.
+	stage int
+	// follows is the node label for which the operator will give the pod a node selector, if it does.
+	follows string
 }
 
 // node is a node that exists, that boots, or that could be bought.

@@ -107,6 +107,10 @@ func (c *cluster) levelsOf(topology string) (levels []map[string]any) {
 func (g *gang) addExclusiveDomain(annotations map[string]string, key string, roles ...*role) {
 	if label := annotations[key]; label != "" {
 		g.exclusiveBy = key
+		for _, r := range roles {
+			r.follows = label
+		}
+		roles[0].firstFollower = 1
 		g.domains = append(g.domains, domain{
 			isOfTopology: true,
 			labels:       []string{label}, exclusiveBy: key, has: func(p *pod) bool { return slices.Contains(roles, p.role) },

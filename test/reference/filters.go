@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/capmgr/capmgr/pkg/fit"
@@ -73,6 +74,12 @@ func (f *filters) begin(now time.Time, nodes []*node, placed placement) {
 
 // pass reports whether the plugins let a pod run on a node. The node need not be one of the nodes that were passed to begin.
 func (f *filters) pass(p *pod, n *node) bool {
-	reason, err := f.Fits(p.forFilters, &snapshot.Node{Name: n.name(), Object: n.object}, nil, false)
+	created := p.forFilters
+	if p.follows != "" && p.isSpread() {
+		object := p.object.DeepCopy()
+		object.Spec.NodeSelector = labels.Merge(labels.Set{p.follows: n.object.Labels[p.follows]}, object.Spec.NodeSelector)
+		created = f.newPod(object)
+	}
+	reason, err := f.Fits(created, &snapshot.Node{Name: n.name(), Object: n.object}, nil, false)
 	return reason == "" && err == nil
 }

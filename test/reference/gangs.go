@@ -47,6 +47,13 @@ type role struct {
 	segmentSize int
 	indexLabel  string
 
+	// startsLater is true if the pods are created only when those of other roles are ready.
+	startsLater bool
+	// If follows is not empty, the pods from the index firstFollower on are created when the first pod of their exclusive domain has a
+	// node. They select the value that this node has for the label.
+	follows       string
+	firstFollower int
+
 	// running and pending have the pods that exist, and absent has the pods that the operator has not created yet.
 	running, pending, absent []*pod
 }
@@ -91,9 +98,10 @@ func (g *gang) minimum() []*pod {
 		all := slices.Concat(r.running, r.pending, r.absent)
 		slices.SortStableFunc(all, func(a, b *pod) int { return cmp.Compare(a.segment, b.segment) })
 		var pods []*pod
-		for _, p := range all[:min(r.minimum, len(all))] {
+		for index, p := range all[:min(r.minimum, len(all))] {
 			successor := *p
 			successor.node = nil
+			r.setStage(&successor, index)
 			pods = append(pods, &successor)
 		}
 		return pods
@@ -111,6 +119,16 @@ func (r *role) next(n int) []*pod {
 		return cmp.Or(cmp.Compare(runningIn[b.segment], runningIn[a.segment]), cmp.Compare(a.segment, b.segment))
 	})
 	return pods[:max(0, min(n, len(pods)))]
+}
+
+// setStage records when the operator creates the pod with an index.
+func (r *role) setStage(p *pod, index int) {
+	switch {
+	case r.follows != "" && index >= r.firstFollower:
+		p.stage, p.follows = 2, r.follows
+	case r.startsLater:
+		p.stage = 1
+	}
 }
 
 func (r *role) segmentOf(object *corev1.Pod) int {
@@ -136,6 +154,7 @@ func (c *cluster) addAbsentPods(r *role) {
 			p.segment = index / r.segmentSize
 		}
 		if existing[p.segment]--; existing[p.segment] < 0 {
+			r.setStage(p, index)
 			r.absent = append(r.absent, p)
 		}
 	}

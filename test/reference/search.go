@@ -105,11 +105,35 @@ func (s *search) fitsWhenBooted() bool {
 	return ok
 }
 
+// fitsWhenCreated reports whether the pods of later stages keep their topology spread if all pods of earlier stages are there before them.
+func (s *search) fitsWhenCreated() bool {
+	for _, stage := range []int{1, 2} {
+		earlier := slices.DeleteFunc(slices.Clone(s.placed), func(a assignment) bool { return a.pod.stage >= stage })
+		later := slices.DeleteFunc(slices.Clone(s.placed), func(a assignment) bool { return a.pod.stage != stage })
+		if slices.ContainsFunc(later, func(a assignment) bool { return a.pod.isSpread() }) && !s.passInSomeOrder(earlier, later) {
+			return false
+		}
+	}
+	return true
+}
+
+// passInSomeOrder reports whether the filters accept the later assignments one after the other.
+func (s *search) passInSomeOrder(earlier, later placement) bool {
+	for k, a := range later {
+		s.filters.begin(s.world.Now, slices.Concat(s.nodes, s.placed.newNodes()), earlier)
+		if s.filters.pass(a.pod, a.node) && s.passInSomeOrder(append(slices.Clone(earlier), a), slices.Concat(later[:k], later[k+1:])) {
+			return true
+		}
+	}
+	return len(later) == 0
+}
+
 func (s *search) answer() placement { return s.placed[len(s.staying):] }
 
 func (s *search) placeAll(pods []*pod) bool {
 	if len(pods) == 0 {
-		return s.buyer == nil || s.mayBuy(s.buyer, slices.Concat(s.placed, placesOf(s.evicted))) && s.fitsWhenBooted()
+		return s.fitsWhenCreated() &&
+			(s.buyer == nil || s.mayBuy(s.buyer, slices.Concat(s.placed, placesOf(s.evicted))) && s.fitsWhenBooted())
 	}
 	state := s.state()
 	if s.failed[state] {
@@ -151,9 +175,10 @@ func (s *search) nextSteps(pods []*pod) (steps []assignment) {
 // dependsOnOrder reports whether placing other pods first can make more nodes suitable for a pod. For most pods, placing others first can
 // only rule nodes out.
 func (p *pod) dependsOnOrder() bool {
-	spec := &p.object.Spec
-	return len(spec.TopologySpreadConstraints) > 0 || spec.Affinity != nil && spec.Affinity.PodAffinity != nil
+	return p.isSpread() || p.object.Spec.Affinity != nil && p.object.Spec.Affinity.PodAffinity != nil
 }
+
+func (p *pod) isSpread() bool { return len(p.object.Spec.TopologySpreadConstraints) > 0 }
 
 // haveRoomInTotal reports whether the existing nodes would have room for some pods if the pods could be split arbitrarily.
 func (s *search) haveRoomInTotal(pods []*pod) bool {
@@ -169,7 +194,8 @@ func (s *search) haveRoomInTotal(pods []*pod) bool {
 
 // isLike reports whether two pods are interchangeable.
 func (p *pod) isLike(other *pod) bool {
-	return p.role == other.role && p.segment == other.segment && p.needs == other.needs && len(p.object.Spec.Volumes) == 0
+	return p.role == other.role && p.segment == other.segment && p.stage == other.stage && p.needs == other.needs &&
+		len(p.object.Spec.Volumes) == 0
 }
 
 // state returns a key for the answer so far. Two answers have the same key if they differ only in the order of their assignments, or by

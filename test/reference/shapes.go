@@ -155,19 +155,22 @@ func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
 
 // operatorSpec has the relevant fields of all workload kinds that have no Go type.
 type operatorSpec struct {
-	PyTorchReplicaSpecs map[string]replicaSpec `json:"pytorchReplicaSpecs"`
-	MPIReplicaSpecs     map[string]replicaSpec `json:"mpiReplicaSpecs"`
-	ElasticPolicy       struct {
+	PyTorchReplicaSpecs    map[string]replicaSpec `json:"pytorchReplicaSpecs"`
+	MPIReplicaSpecs        map[string]replicaSpec `json:"mpiReplicaSpecs"`
+	LauncherCreationPolicy string                 `json:"launcherCreationPolicy"`
+	ElasticPolicy          struct {
 		MinReplicas *int `json:"minReplicas"`
 	} `json:"elasticPolicy"`
 
 	ReplicatedJobs []struct {
-		Name     string                  `json:"name"`
-		Replicas *int                    `json:"replicas"`
-		Template batchv1.JobTemplateSpec `json:"template"`
+		Name      string                  `json:"name"`
+		Replicas  *int                    `json:"replicas"`
+		Template  batchv1.JobTemplateSpec `json:"template"`
+		DependsOn []any                   `json:"dependsOn"`
 	} `json:"replicatedJobs"`
 
 	Replicas             *int `json:"replicas"`
+	StartupPolicy        any  `json:"startupPolicy"`
 	LeaderWorkerTemplate struct {
 		Size           int                     `json:"size"`
 		LeaderTemplate *corev1.PodTemplateSpec `json:"leaderTemplate"`
@@ -223,6 +226,7 @@ func (c *cluster) readKubeflowJob(u *unstructured.Unstructured, spec operatorSpe
 		}
 		others += desired
 		r := c.addRole(g, u, strings.ToLower(name), specs[name].Template, minimum, desired)
+		r.startsLater = name == "Launcher" && spec.LauncherCreationPolicy == "WaitForWorkersReady"
 		c.addSegments(r, u.GetAnnotations(), "training.kubeflow.org/replica-index")
 	}
 }
@@ -235,6 +239,7 @@ func (c *cluster) readJobSet(u *unstructured.Unstructured, spec operatorSpec) {
 		for index := range ptr.Deref(replicated.Replicas, 1) {
 			name := fmt.Sprintf("%s-%d", replicated.Name, index)
 			r := c.addRole(g, u, name, job.Spec.Template, number(job.Annotations[minMemberAnnotation], desired), desired)
+			r.startsLater = len(replicated.DependsOn) > 0
 			g.addExclusiveDomain(u.GetAnnotations(), "alpha.jobset.sigs.k8s.io/exclusive-topology", r)
 		}
 	}
@@ -253,6 +258,7 @@ func (c *cluster) readLeaderWorkerSet(u *unstructured.Unstructured, spec operato
 		g.kind, g.name = "Pod", fmt.Sprintf("%s-%d-0", u.GetName(), index)
 		leader := c.addRole(g, u, "leader", ptr.Deref(t.LeaderTemplate, t.WorkerTemplate), 1, 1)
 		workers := c.addRole(g, u, "worker", t.WorkerTemplate, t.Size-1, t.Size-1)
+		workers.startsLater = spec.StartupPolicy == "LeaderReady"
 		g.addExclusiveDomain(u.GetAnnotations(), "leaderworkerset.sigs.k8s.io/exclusive-topology", leader, workers)
 		gangs = append(gangs, g)
 	}
