@@ -158,7 +158,7 @@ func (b *gangBuilder) expectPart(
 			peerLabels[index] = object.Labels
 		}
 		p := b.expectedPod(g, part.Name, object)
-		p.Topology = l.Topology(part, object.Labels)
+		p.Topology, p.Follows = l.Topology(part, object.Labels), l.FollowedLabel(part, begun)
 		if len(existing)+len(grp.Expected) == 0 {
 			grp.Request = p.Request
 		}

@@ -94,7 +94,7 @@ func (p *placer) attempt() (cost []int64, ok bool) {
 		p.work = p.Evaluated
 		defer func() { p.work = p.Evaluated }()
 	}
-	ok = p.placeWithin(p.gpuConstraints()) && p.staysSpread(changes)
+	ok = p.placeWithin(p.gpuConstraints()) && p.staysSpread(changes, p.supplied > supplied)
 	if ok && p.search.Finish != nil {
 		ok, p.err = p.search.Finish()
 	}

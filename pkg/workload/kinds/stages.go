@@ -52,6 +52,15 @@ func (l *Layout) StartsLater(p *Part) bool {
 	return p.Stage != AtOnce || l.HasLeaders && p.IsExclusive() && p != &l.Parts[0]
 }
 
+// FollowedLabel returns the node label by which the operator ties a new pod to the domain of the first pod of its replica, or "" if it
+// does not. hasPeer says whether the replica already has a pod in this part.
+func (l *Layout) FollowedLabel(p *Part, hasPeer bool) string {
+	if l.HasLeaders && p == &l.Parts[0] || !l.HasLeaders && !hasPeer {
+		return ""
+	}
+	return p.exclusive.nodeLabel
+}
+
 // FollowsFirstPod reports whether the operator has tied a pod to the domain of the first pod of its replica.
 func (p *Part) FollowsFirstPod(pod *corev1.Pod) bool {
 	key := p.exclusive.nodeLabel
