@@ -206,7 +206,7 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 		return false, err
 	}
 	if limit := b.Limits.Take(b.queues, c.Group, 1); limit != nil {
-		why.noteLimit(limit, c)
+		why.noteLimit(limit, c, b.bought)
 		return false, nil
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))

@@ -76,6 +76,10 @@ type ExceededLimit struct {
 	// Used and Allowed are in nodes, thousandths of GPUs or millionths of dollars, depending on Kind.
 	Used    int64
 	Allowed int64
+	// OtherNodes is the number of nodes that the same gang needs from other groups, if the limit is exceeded only together with them.
+	// OfOthers is how much of the limit they would use, in the unit of Used.
+	OtherNodes int
+	OfOthers   int64
 	// Until is when the limit stops blocking the purchase by itself, or zero if it never does.
 	Until time.Time
 

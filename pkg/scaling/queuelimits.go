@@ -87,6 +87,29 @@ func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *Ex
 	return cmp.Or(l.exceededOfCluster(g, count), e)
 }
 
+// exceededBeside is like exceeded, for a purchase that also has one node of each of some other groups. A group may be listed many times.
+func (l *Limits) exceededBeside(others []*snapshot.NodeGroup, queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
+	sum := usage{nodes: map[string]int{}}
+	for _, other := range others {
+		sum.add(other, 1)
+		l.add(queues, other, 1)
+	}
+	e := l.exceeded(queues, g, count)
+	for _, other := range others {
+		l.add(queues, other, -1)
+	}
+	if e == nil {
+		return nil
+	}
+	e.OfOthers = map[LimitKind]int64{
+		MaxHourlyCost: int64(sum.cost), MaxGPUsOfQueue: sum.milliGPU, MaxNodesOfCluster: int64(sum.total), MaxNewNodesPerHour: int64(sum.total),
+	}[e.Kind]
+	if e.Used -= e.OfOthers; e.OfOthers > 0 {
+		e.OtherNodes = sum.total
+	}
+	return e
+}
+
 // allowsNothing reports whether the limit is zero, in which case raising other limits would not help.
 func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
 

@@ -69,16 +69,18 @@ type setback struct {
 	missing snapshot.Resources
 	// limited is the offer whose nodes were being added when Limit was reached.
 	limited *choice
+	// before has the nodes that the attempt had bought until then.
+	before []boughtNode
 	// progress measures how far the best attempt got before the role was stuck, as the number of changes in the model.
 	progress int
 }
 
 // noteLimit records a limit that was reached. If several limits are reached, the result does not depend on their order. A limit that ends
 // by itself is preferred, because it tells the user the most. After that, the offer wins that would be bought first.
-func (why *setback) noteLimit(limit *ExceededLimit, c *choice) {
+func (why *setback) noteLimit(limit *ExceededLimit, c *choice, before []boughtNode) {
 	ends := !limit.Until.IsZero()
 	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank <= why.limited.rank {
-		why.Limit, why.limited = limit, c
+		why.Limit, why.limited, why.before = limit, c, slices.Clone(before)
 	}
 }
 
@@ -131,9 +133,18 @@ func (b *buyer) limitFor(why *setback) *ExceededLimit {
 		nodes = max(1, leastNodes(why.missing, Offer{Template: g.Template}))
 	}
 	limit := b.Limits.exceeded(b.queues, g, nodes)
+	if limit != nil || why.limited == nil {
+		return limit
+	}
 	// The sum of the requests underestimates the nodes if the pods pack badly, or if other roles need nodes too.
-	for ; limit == nil && why.limited != nil && nodes <= g.Max; nodes++ {
-		limit = b.Limits.exceeded(b.queues, g, nodes+1)
+	var others []*snapshot.NodeGroup
+	for _, n := range why.before {
+		if n.Group.Name != g.Name && n.role != roleOf(why.Pod) {
+			others = append(others, n.Group)
+		}
+	}
+	for ; limit == nil && nodes <= g.Max+1; nodes++ {
+		limit = b.Limits.exceededBeside(others, b.queues, g, nodes)
 	}
 	return limit
 }

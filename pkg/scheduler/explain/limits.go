@@ -121,7 +121,21 @@ func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Tex
 	default:
 		used = fmt.Sprintf(" and already has %d", l.Used)
 	}
-	return message.Sentences(message.Format("it needs %s, but %s%s", more, allowanceText(l), used), users)
+	return message.Sentences(message.Format("it needs %s%s, but %s%s", more, otherNodesText(l), allowanceText(l), used), users)
+}
+
+// otherNodesText counts the nodes that the gang also needs from other node groups. It is empty if they make no difference.
+func otherNodesText(l *scaling.ExceededLimit) string {
+	nodes := ", as well as " + plan.Count(l.OtherNodes, "other node")
+	switch {
+	case l.OtherNodes == 0:
+		return ""
+	case l.Kind == scaling.MaxHourlyCost:
+		return fmt.Sprintf("%s for %s/h in total", nodes, snapshot.Dollars(l.OfOthers))
+	case l.Kind == scaling.MaxGPUsOfQueue:
+		return fmt.Sprintf("%s with %s in total", nodes, snapshot.GPU.Format(l.OfOthers))
+	}
+	return nodes
 }
 
 // allowanceText says how much a limit on purchases allows.
