@@ -113,6 +113,19 @@ func TestPopEquivalent(t *testing.T) {
 	}
 }
 
+// A gang that was preempted keeps its place in the queue, but its wait begins anew.
+func TestLongerWaitIsNotEquivalent(t *testing.T) {
+	tree := queue.New([]*snapshot.Queue{newQueue("q", "")}, &journal.Journal{})
+	preempted, waiting := pending("a", "q", 2), pending("b", "q", 2)
+	preempted.PendingSince = waiting.WaitingSince().Add(time.Hour)
+	tree.Account(preempted, 1)
+	tree.Account(waiting, 1)
+	tree.Begin(gpus(8))
+	if skipped := tree.PopEquivalent(tree.Pop()); len(skipped) > 0 {
+		t.Errorf("%s is skipped, although it may evict work that the first gang may not", skipped[0].Gang.ID)
+	}
+}
+
 // TestOrderAfterRollback: usage that was rolled back does not change the order.
 func TestOrderAfterRollback(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
