@@ -31,6 +31,7 @@ type nodeSets struct {
 	pod     *snapshot.Pod
 	sorted  []victimSet
 	evicted int // This is how many victims the search had when the sets were last updated.
+	rights  int // This is what search.rights returned when the sets were computed.
 }
 
 func (n *nodeSets) areFor(p needyPod) bool {
@@ -74,8 +75,8 @@ func (s *search) victimSets(p needyPod) iter.Seq2[[]*Victim, error] {
 func (s *search) updateSets(p needyPod) *nodeSets {
 	s.Journal.Record(func() { s.sets = nil }) // After a rollback, the sets would describe the wrong state.
 	sets := s.sets[s.onlyBorrowers]
-	if !sets.areFor(p) {
-		sets = &nodeSets{pod: p.Pod, evicted: len(s.victims)}
+	if rights := s.rights(); !sets.areFor(p) || sets.rights != rights {
+		sets = &nodeSets{pod: p.Pod, evicted: len(s.victims), rights: rights}
 		for _, node := range s.Victims.byNode.names {
 			if set := s.setOn(p, node); set.victims != nil {
 				sets.sorted = append(sets.sorted, set)
