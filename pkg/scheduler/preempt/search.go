@@ -221,7 +221,9 @@ func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[clus
 						}
 						return err == nil, err
 					}
-					if !yield(cluster.Option{Apply: evict, MayCostMore: len(victims) == 1 && s.hasElasticNeighbors(victims[0])}) {
+					// In the second round, a later option may come from a team that was above its quota before this search began.
+					mayCostMore := !s.onlyBorrowers || len(victims) == 1 && s.hasElasticNeighbors(victims[0])
+					if !yield(cluster.Option{Apply: evict, MayCostMore: mayCostMore}) {
 						return
 					}
 				}
