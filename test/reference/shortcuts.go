@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -30,6 +31,9 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 			j.NotCompared++
 			return nil
 		}
+		if j.wakesInVain(plain, slow, p.RequeueAt) {
+			slow.RequeueAt = p.RequeueAt
+		}
 		parts := decidedParts
 		if !isPerNode {
 			parts = slices.Concat(decidedParts, incidentalParts)
@@ -44,6 +48,18 @@ func (j *Judge) CheckShortcuts(s *snapshot.Snapshot, p *plan.Plan) error {
 	}
 	j.Compared++
 	return nil
+}
+
+// wakesInVain reports whether a plan asks for the next decision before the given time, although that decision would do nothing new. Equal
+// gangs cause this: a younger one waits for the right to a victim that the oldest one has already found to be of no use.
+func (j *Judge) wakesInVain(s *snapshot.Snapshot, p *plan.Plan, before time.Time) bool {
+	if p.RequeueAt.IsZero() || !before.IsZero() && !p.RequeueAt.Before(before) {
+		return false
+	}
+	later := new(*s)
+	later.Now = p.RequeueAt
+	j.filters.Begin(later)
+	return slices.Equal(linesOf(j.DecideAnew(j.filters.Checker, later).Steps, withoutMessage), linesOf(p.Steps, withoutMessage))
 }
 
 // partOfPlan is one aspect in which two plans are compared.
