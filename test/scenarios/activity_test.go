@@ -17,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 	"github.com/capmgr/capmgr/test/reference"
 )
 
@@ -26,6 +27,7 @@ type activity struct {
 	// isSilent is true if its Ray head does not answer.
 	isSilent bool
 	since    time.Time
+	before   *activity
 }
 
 var activities = map[string]activity{
@@ -46,7 +48,7 @@ func setActivity(s *scenario, args []string) (string, error) {
 		s.activities = map[string]activity{}
 	}
 	_, _, name := parseObject(args[0])
-	a.since = s.world.Now
+	a.since, a.before = s.world.Now, new(s.activityOf(name))
 	s.activities[name] = a
 	return "", nil
 }
@@ -70,6 +72,9 @@ func (s *scenario) activityOf(object string) activity {
 // trueActivity tells the reference what a workload really does.
 func (s *scenario) trueActivity(name string) reference.Activity {
 	a := s.activityOf(name)
+	if a.isSilent && a.before != nil && s.world.Now.Sub(a.since) <= gcs.FreshWithin {
+		a = *a.before // The last answer of the head is still the best that anybody can know.
+	}
 	rayIsIdle := !a.isSilent && !a.headBusy && !a.workersBusy
 	return reference.Activity{Since: a.since, RayIsIdle: rayIsIdle, GPUsAreUnused: s.hasAgent && !a.usesGPUs}
 }
