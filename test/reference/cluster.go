@@ -61,6 +61,8 @@ type pod struct {
 	stage int
 	// follows is the node label for which the operator will give the pod a node selector, if it does.
 	follows string
+	// untied is the pod without that node selector, if it already has it. A new pod in its place would follow another first pod.
+	untied *snapshot.Pod
 }
 
 // node is a node that exists, that boots, or that could be bought.

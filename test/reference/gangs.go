@@ -100,7 +100,8 @@ func (g *gang) minimum() []*pod {
 		var pods []*pod
 		for index, p := range all[:min(r.minimum, len(all))] {
 			successor := *p
-			successor.node = nil
+			successor.node, successor.forFilters = nil, cmp.Or(p.untied, p.forFilters)
+			successor.object = successor.forFilters.Object
 			r.setStage(&successor, index)
 			pods = append(pods, &successor)
 		}
@@ -144,6 +145,11 @@ func (c *cluster) addAbsentPods(r *role) {
 	existing := map[int]int{}
 	for _, p := range slices.Concat(r.running, r.pending) {
 		existing[p.segment]++
+		if p.object.Spec.NodeSelector[r.follows] != r.template.Spec.NodeSelector[r.follows] {
+			object := p.object.DeepCopy()
+			object.Spec.NodeSelector = r.template.Spec.NodeSelector
+			p.untied = c.filters.newPod(object)
+		}
 	}
 	for index := range r.desired {
 		object := &corev1.Pod{ObjectMeta: *r.template.ObjectMeta.DeepCopy(), Spec: r.template.Spec}

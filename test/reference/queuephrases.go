@@ -72,6 +72,9 @@ func (d *decision) useOf(g *gang) (least, most amount) {
 	// A gang that is only waiting for terminating pods to free up the limit already counts against that limit.
 	status := g.statusIn(d.plan)
 	awaitsLimit := status != nil && status.Reason == plan.WaitingForQuota && d.terminating != amount{}
+	if slices.Contains(d.restarting, g) {
+		return least, sum(g.running()).plus(sum(g.wanted())) // The pods that will replace it are counted.
+	}
 	if !d.isHolding(g) && !awaitsLimit {
 		return least, most
 	}
