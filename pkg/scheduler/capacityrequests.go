@@ -174,13 +174,19 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 // unsuitable. It is simply released if other pods have taken the additional capacity that the gang needs, or if another request of the gang
 // has just failed.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
-	if d.failed[b.Gang] || result.Nodes == nil || result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
+	g := d.gangs[b.Gang]
+	isBadLuck := g.HasMinimum || g.PurchaseAttempts <= maxUnluckyPurchases
+	if d.failed[b.Gang] || result.Nodes == nil || isBadLuck && result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, facts.RestTaken, nil)
 		return
 	}
 	d.updateRequest(b, plan.RequestFailed, facts.NodesDoNotFit, &result)
 	d.failed[b.Gang] = true
 }
+
+// maxUnluckyPurchases is how many purchases a gang may make before each further one that does not let it start counts as a failure. The
+// back-off then limits what is spent on a cause that capmgr does not foresee.
+const maxUnluckyPurchases = 3
 
 // wouldFit reports whether a pod would fit on one of a request's nodes if that node were empty. If so, the nodes are not the reason why the
 // gang cannot start.
