@@ -1,7 +1,10 @@
 // Package spelling finds the name that a user probably meant.
 package spelling
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // maxTypos keeps a suggestion from replacing a whole word, which would change the meaning. A user who is told to write
 // maxHourlyCost instead of maxYearlyCost would allow thousands of times the intended amount.
@@ -21,6 +24,15 @@ func Nearest(name string, known []string) string {
 		}
 	}
 	return best
+}
+
+// Suggestion returns the end of a message about an unknown name, such as "; did you mean train?". It is empty if the name is
+// known, or if no known name is similar.
+func Suggestion(name string, known []string) string {
+	if near := Nearest(name, known); near != "" && !slices.Contains(known, name) {
+		return "; did you mean " + near + "?"
+	}
+	return ""
 }
 
 // editDistance returns how many bytes have to be inserted, removed, replaced or swapped with a neighbor to turn a into b.

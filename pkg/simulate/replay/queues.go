@@ -28,10 +28,7 @@ func (r *Replay) QueueWarnings() (warnings []string) {
 		switch {
 		case !slices.Contains(known, name):
 			warning := which + " is not among the given Queues, so it is simulated without a quota, a limit or a budget of its own"
-			if near := spelling.Nearest(name, known); near != "" {
-				warning += "; did you mean " + near + "?"
-			}
-			warnings = append(warnings, warning)
+			warnings = append(warnings, warning+spelling.Suggestion(name, known))
 		case len(children[name]) > 0:
 			warnings = append(warnings, which+" is a parent, so capmgr starts no jobs in it; use one of its children: "+
 				strings.Join(children[name], ", "))

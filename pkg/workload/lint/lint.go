@@ -135,11 +135,7 @@ func (m metadata) checkPriorityClass(classes PriorityClasses) (warnings []string
 		if name == "" || slices.Contains(known, name) {
 			continue
 		}
-		suggestion := ""
-		if near := spelling.Nearest(name, known); near != "" {
-			suggestion = "; did you mean " + near + "?"
-		}
-		switch {
+		switch suggestion := spelling.Suggestion(name, known); {
 		case classes != nil:
 			warnings = append(warnings, fmt.Sprintf("capmgr ignores the label %s: PriorityClass %q does not exist%s", key, name, suggestion))
 		case suggestion != "":
