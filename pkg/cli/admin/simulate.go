@@ -17,9 +17,11 @@ import (
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
 
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/report"
 	"github.com/capmgr/capmgr/pkg/simulate"
@@ -104,6 +106,7 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	warnAboutQueues(o.warnings, r.Queues)
 	for _, warning := range r.QueueWarnings() {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
@@ -126,6 +129,20 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	}
 	printComparison(out, c)
 	return nil
+}
+
+// warnAboutQueues prints the mistakes that capmgr doctor would find in some Queues. Without a warning, the result of a simulation
+// with a misspelled budget would pass for the result with that budget.
+func warnAboutQueues(out io.Writer, queues []*queuev2.Queue) {
+	byName := map[string]*queuev2.Queue{}
+	for _, q := range queues {
+		byName[q.Name] = q
+	}
+	for _, f := range doctor.MistakesInQueues(byName) {
+		if f.Severity != doctor.Info {
+			fmt.Fprintf(out, "Warning: %s: %s\n", f.Object, f.Message)
+		}
+	}
 }
 
 // simulationProgress returns the progress line of a simulation. A trace with a long backlog can take hours, so the line also

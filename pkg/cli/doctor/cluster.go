@@ -192,7 +192,7 @@ func (d *Doctor) checkQueues(ctx context.Context) ([]Finding, error) {
 			Remedy: "Create the Queue, or correct defaultQueue",
 		})
 	}
-	findings = append(findings, mistakesInQueues(lint.ByName(list))...)
+	findings = append(findings, MistakesInQueues(lint.ByName(list))...)
 	for _, name := range slices.Sorted(maps.Keys(d.Config.Queues)) {
 		if !exists[name] {
 			findings = append(findings, Finding{

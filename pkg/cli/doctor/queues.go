@@ -6,21 +6,22 @@ import (
 	"slices"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
-// mistakesInQueues finds what the API server accepts in a Queue although it cannot work as intended.
-func mistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
-	oversubscribed := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(queues)) {
+// MistakesInQueues finds what the API server accepts in a Queue although it cannot work as intended.
+func MistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
+	oversubscribed, names := map[string]bool{}, slices.Sorted(maps.Keys(queues))
+	for _, name := range names {
 		q := queues[name]
 		add := func(severity Severity, message, remedy string) {
 			findings = append(findings, Finding{Severity: severity, Object: "queue/" + name, Message: message, Remedy: remedy})
 		}
 		if parent := q.Spec.ParentQueue; parent != "" && queues[parent] == nil {
 			parent = lint.QuoteIfInvalid(parent)
-			add(Error, "its parent "+parent+" does not exist: its workloads stay pending",
+			add(Error, "its parent "+parent+" does not exist: its workloads stay pending"+spelling.Suggestion(q.Spec.ParentQueue, names),
 				"Create the Queue "+parent+", or correct spec.parentQueue")
 		}
 		for _, a := range queueAnnotations {

@@ -33,7 +33,7 @@ func TestMistakesInQueues(t *testing.T) {
 			}
 			queues[name].Name = name
 		}
-		found := mistakesInQueues(queues)
+		found := MistakesInQueues(queues)
 		if last := len(found) - 1; last < 0 || found[last].Severity != c.severity || !strings.Contains(found[last].Message, c.message) {
 			t.Errorf("%s: got %+v, want %q", c.queue, found, c.message)
 		}

@@ -1,0 +1,64 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/cli"
+)
+
+// fileWith writes a temporary file, and returns its path.
+func fileWith(t *testing.T, text string) string {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "input")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// mentions runs a command, and checks its exit status and that its output, its warnings or its error contain a text.
+func mentions(t *testing.T, want string, wantStatus cli.ExitCode, args ...string) {
+	t.Helper()
+	out, root := &strings.Builder{}, NewCommand()
+	root.SetArgs(args)
+	root.SetOut(out)
+	root.SetErr(out)
+	var status cli.ExitCode
+	if err := root.ExecuteContext(t.Context()); err != nil && !errors.As(err, &status) {
+		status = 255
+		fmt.Fprintln(out, err)
+	}
+	if status != wantStatus || !strings.Contains(out.String(), want) {
+		t.Errorf("capmgr %s: want the exit status %d and %q, got %d and\n%s", args[0], wantStatus, want, status, out)
+	}
+}
+
+const oneJob = "job,submit_s,duration_s,gpus,queue\na,0,3600,1,nlp\n"
+
+// simulationWith returns the arguments that simulate one job in the queue nlp, which has the given annotations and spec.
+func simulationWith(t *testing.T, annotations, spec string) []string {
+	const queue = `---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata: {name: %s, annotations: {%s}}
+spec: {resources: {gpu: {quota: 1, limit: 8}, cpu: {quota: -1, limit: -1}, memory: {quota: -1, limit: -1}}, %s}
+`
+	queues := fmt.Sprintf(queue, "research", "", "") + fmt.Sprintf(queue, "nlp", annotations, spec)
+	return []string{"simulate", "--config=../../../docs/simulate/larger.yaml", "--trace", fileWith(t, oneJob), "--queues", fileWith(t, queues)}
+}
+
+func TestSimulateWarnsAboutMistakesInQueues(t *testing.T) {
+	for _, c := range []struct{ annotations, spec, want string }{
+		{`capmgr.io/max-montly-cost: "5"`, "",
+			"Warning: queue/nlp: capmgr ignores the annotation capmgr.io/max-montly-cost: did you mean capmgr.io/max-monthly-cost?"},
+		{`capmgr.io/scaling: "{maxGPU: 8}"`, "", "did you mean maxGPUs?"},
+		{"", "parentQueue: reserch", "did you mean research?"},
+	} {
+		mentions(t, c.want, 0, simulationWith(t, c.annotations, c.spec)...)
+	}
+}
