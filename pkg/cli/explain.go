@@ -101,7 +101,7 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 		}
 	}
 	statuses, err := statusesOf(cmd.Context(), cluster{c, config}, flags.userNamespace(), target)
-	defer Warn(cmd, mistakesIn(cmd.Context(), c, flags.userNamespace(), target, statuses)...)
+	defer Warn(cmd, mistakesIn(cmd.Context(), cluster{c, config}, flags.userNamespace(), target, statuses)...)
 	if err != nil {
 		return err
 	}

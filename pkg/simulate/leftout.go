@@ -12,7 +12,14 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/simulate/trial"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
@@ -56,4 +63,26 @@ func ofOtherSchedulers(config *v1alpha1.Config, objects []runtime.Object) (names
 		}
 	}
 	return names
+}
+
+// nameOtherSchedulers corrects the status of the workloads that lack pods because their templates name another scheduler. The
+// scheduler never sees these pods, so its status says that they have not been created.
+func nameOtherSchedulers(t *trial.Trial, config *v1alpha1.Config, objects []runtime.Object) {
+	for _, o := range objects {
+		top, is := o.(store.Object)
+		others := lint.OtherSchedulers(o, config.SchedulerNames)
+		if !is || len(others) == 0 {
+			continue
+		}
+		named, _ := top.DeepCopyObject().(store.Object)
+		controlplane.DefaultName(named)
+		ref := snapshot.ObjectRef{Kind: store.Kind(named), Namespace: named.GetNamespace(), Name: named.GetName()}
+		for k := range t.Workloads {
+			if w := &t.Workloads[k]; w.Workload == ref.String() && w.Reason == plan.GangIncomplete {
+				w.Reason = plan.Misconfigured
+				w.Message = message.Format("it has pods with the schedulerName %.60q, which capmgr does not schedule", others[0])
+				w.Advice = message.Format("Set schedulerName to %s in all of its pod templates", config.SchedulerNames[0])
+			}
+		}
+	}
 }

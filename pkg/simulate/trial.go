@@ -39,7 +39,7 @@ func (s *ClusterSnapshot) Try(
 		return nil, fmt.Errorf("%s cannot be simulated: describe its kind in workloadKinds of the configuration",
 			others[0])
 	}
-	warnings := s.warningsAbout(objects)
+	warnings := s.warningsAbout(config, objects)
 	t, err := s.follow(ctx, config, func(w *World) (map[snapshot.GangID]bool, error) {
 		before, gangs := map[snapshot.GangID]bool{}, map[snapshot.GangID]bool{}
 		for _, g := range w.Snapshot().Gangs {
@@ -68,15 +68,16 @@ func (s *ClusterSnapshot) Try(
 		return nil, err
 	}
 	t.LeftOut, t.Warnings = append(ofOtherSchedulers(config, objects), others...), warnings
+	nameOtherSchedulers(t, config, objects)
 	return t, nil
 }
 
-// warningsAbout returns the mistakes in the labels and annotations of new workloads.
-func (s *ClusterSnapshot) warningsAbout(objects []runtime.Object) (warnings []string) {
+// warningsAbout returns the mistakes in the labels, annotations and scheduler names of new workloads.
+func (s *ClusterSnapshot) warningsAbout(config *v1alpha1.Config, objects []runtime.Object) (warnings []string) {
 	classes := lint.PriorityClassesIn(s.Objects)
 	for _, o := range objects {
 		if named, is := o.(store.Object); is {
-			for _, warning := range lint.Workload(o, classes) {
+			for _, warning := range slices.Concat(lint.Workload(o, classes), lint.MisspelledSchedulers(o, config.SchedulerNames)) {
 				name := cmp.Or(named.GetName(), named.GetGenerateName())
 				warnings = append(warnings, strings.ToLower(store.Kind(named))+"/"+name+": "+warning)
 			}

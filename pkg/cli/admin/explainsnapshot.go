@@ -46,13 +46,13 @@ func addSnapshotFlag(explain *cobra.Command) {
 	}
 }
 
-// mistakesInSnapshot returns warnings about the labels and annotations of a workload.
+// mistakesInSnapshot returns warnings about the labels, annotations and scheduler names of a workload.
 func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Target) []string {
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	for _, object := range s.Objects {
 		o, is := object.(store.Object)
 		if is && o.GetName() == t.Name && o.GetNamespace() == namespace && strings.EqualFold(store.Kind(o), kind) {
-			return lint.Workload(o, lint.PriorityClassesIn(s.Objects))
+			return slices.Concat(lint.Workload(o, lint.PriorityClassesIn(s.Objects)), lint.MisspelledSchedulers(o, s.Config.SchedulerNames))
 		}
 	}
 	return nil

@@ -62,3 +62,26 @@ func TestSimulateWarnsAboutMistakesInQueues(t *testing.T) {
 		mentions(t, c.want, 0, simulationWith(t, c.annotations, c.spec)...)
 	}
 }
+
+func TestPlanNamesTheWrongScheduler(t *testing.T) {
+	const rayCluster = `apiVersion: ray.io/v1
+kind: RayCluster
+metadata: {name: a, labels: {kai.scheduler/queue: research}}
+spec:
+  headGroupSpec: {template: {spec: {schedulerName: %s, containers: [{name: head}]}}}
+  workerGroupSpecs:
+  - {groupName: gpu, replicas: 1, minReplicas: 1, maxReplicas: 1, template: {spec: {schedulerName: %s, containers: [{name: worker}]}}}
+`
+	cluster := emptyCluster(t)
+	for _, c := range []struct {
+		manifest, want string
+		status         cli.ExitCode
+	}{
+		{fmt.Sprintf(rayCluster, "capmgrr", "capmgrr"), `Misconfigured: it has pods with the schedulerName "capmgrr"`, 2},
+		{fmt.Sprintf(rayCluster, "capmgr", "volcano"), `Misconfigured: it has pods with the schedulerName "volcano"`, 2},
+		{fmt.Sprintf(rayCluster, "capmgr", "kai-schedular"), "did you mean kai-scheduler?", 2},
+		{strings.Replace(job("a", "research", "2", "1h"), "Name: capmgr", "Name: capmrg", 1), `"capmrg"; did you mean capmgr?`, 255},
+	} {
+		mentions(t, c.want, c.status, "plan", cluster, "-f", fileWith(t, c.manifest))
+	}
+}

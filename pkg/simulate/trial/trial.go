@@ -22,7 +22,7 @@ type Trial struct {
 	// LeftOut names the objects in the files that were not simulated.
 	LeftOut []string `json:"leftOut,omitempty"`
 
-	// Warnings are about labels and annotations that capmgr would ignore.
+	// Warnings are about labels, annotations and pods that capmgr would ignore.
 	Warnings []string `json:"warnings,omitempty"`
 
 	// RunsNow is true if it starts at once, on free capacity.
