@@ -28,7 +28,14 @@ type Values struct {
 
 // Keys has all labels and annotations that capmgr reads or writes on workloads and Queues. After a change, run
 // `make generate` to update the admission policy.
-var Keys = map[string]Key{
+var Keys = func() map[string]Key {
+	all := maps.Clone(keysOfUsers)
+	maps.Copy(all, keysOfCapmgr)
+	return all
+}()
+
+// keysOfUsers has the keys that users set.
+var keysOfUsers = map[string]Key{
 	v1alpha1.QueueLabel:            {IsLabel: true},
 	v1alpha1.LegacyQueueLabel:      {IsLabel: true},
 	v1alpha1.PriorityClassLabel:    {IsLabel: true},
@@ -69,8 +76,10 @@ var Keys = map[string]Key{
 	v1alpha1.IdlePolicyAnnotation:        {OnQueue: true, Values: idlePolicy},
 	v1alpha1.MaxMonthlyCostAnnotation:    {OnQueue: true, Values: matching(dollarsPattern, "a plain number of dollars, such as 5000")},
 	v1alpha1.ScalingAnnotation:           {OnQueue: true, Values: scaling},
+}
 
-	// Only capmgr writes these.
+// keysOfCapmgr has the keys that only capmgr writes.
+var keysOfCapmgr = map[string]Key{
 	v1alpha1.GPUGroupLabel:              {IsLabel: true},
 	v1alpha1.AddedAnnotationsAnnotation: {},
 	v1alpha1.CapacityRequestAnnotation:  {},
@@ -88,6 +97,25 @@ var Keys = map[string]Key{
 }
 
 var knownKeys = slices.Sorted(maps.Keys(Keys))
+
+// keysByStem groups the keys that users set by their stem. If several keys have the same meaning, the preferred one sorts first.
+var keysByStem = func() map[string][]string {
+	byStem := map[string][]string{}
+	for _, key := range slices.Sorted(maps.Keys(keysOfUsers)) {
+		byStem[stem(key)] = append(byStem[stem(key)], key)
+	}
+	return byStem
+}()
+
+var knownStems = slices.Sorted(maps.Keys(keysByStem))
+
+var withoutSeparators = strings.NewReplacer("-", "", "_", "")
+
+// stem reduces a key to the words that users remember. For example, priorityClass and ray.io/priority-class-name have the same stem.
+func stem(key string) string {
+	name := key[strings.LastIndex(key, "/")+1:]
+	return strings.TrimSuffix(strings.ToLower(withoutSeparators.Replace(name)), "name")
+}
 
 // FormerKeys returns the keys of earlier versions, which still work.
 func FormerKeys() (former []string) {

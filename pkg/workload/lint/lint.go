@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -41,7 +42,8 @@ func Workload(o runtime.Object, classes PriorityClasses) (warnings []string) {
 	}
 	all := metadataIn(fields)
 	for _, m := range all {
-		warnings = slices.Concat(warnings, m.checkKeys(false), m.checkValues(), m.checkPriorityClass(classes), m.checkForeignLabels(all))
+		warnings = slices.Concat(warnings, m.checkKeys(false), m.checkValues(), m.checkPriorityClass(classes), m.checkForeignLabels(all),
+			m.checkKeysWithoutDomain(all))
 	}
 	slices.Sort(warnings)
 	return slices.Compact(warnings)
@@ -112,7 +114,30 @@ func whyIgnored(name string, isLabel, onQueue bool) string {
 	case near != "":
 		return "did you mean " + near + "?"
 	}
+	if meant := keysByStem[spelling.Nearest(stem(name), knownStems)]; len(meant) > 0 {
+		return "did you mean " + meant[0] + "?"
+	}
 	return "there is no such key"
+}
+
+// checkKeysWithoutDomain finds keys such as queue or priorityClass, which are what a user would guess. Other programs may use
+// such a key too, so it has to match exactly, and it is accepted if the workload also has capmgr's key.
+func (m metadata) checkKeysWithoutDomain(workload []metadata) (warnings []string) {
+	isSet := func(key string) bool {
+		return slices.ContainsFunc(workload, func(other metadata) bool { return other.labels[key]+other.annotations[key] != "" })
+	}
+	for what, values := range map[string]map[string]string{"label": m.labels, "annotation": m.annotations} {
+		for name := range values {
+			meant, isLabel := keysByStem[stem(name)], what == "label"
+			if strings.Contains(name, "/") || len(meant) == 0 || slices.ContainsFunc(meant, isSet) || whyIgnored(name, isLabel, false) != "" {
+				continue
+			}
+			if key := Keys[meant[0]]; key.IsLabel == isLabel && !key.OnQueue {
+				warnings = append(warnings, "capmgr ignores the "+what+" "+name+": did you mean "+meant[0]+"?")
+			}
+		}
+	}
+	return warnings
 }
 
 func (m metadata) checkValues() (warnings []string) {

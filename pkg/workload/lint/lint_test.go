@@ -33,6 +33,16 @@ func TestWorkload(t *testing.T) {
 		"metadata: {annotations: {capmgr.io/idle-policy: x}}":   "it belongs on a Queue",
 		"metadata: {annotations: {capmgr.io/idle-timeout: 30}}": `must be a duration with a unit, such as 30m, 12h or 2d; got "30"`,
 
+		"metadata: {labels: {queue: nlp}}":                            "label queue: did you mean kai.scheduler/queue?",
+		"metadata: {labels: {priorityClass: train}}":                  "label priorityClass: did you mean priorityClassName?",
+		"metadata: {labels: {capmgr.io/queue: nlp}}":                  "did you mean kai.scheduler/queue?",
+		"metadata: {labels: {capmgr.io/priority-class: train}}":       "did you mean priorityClassName?",
+		"metadata: {annotations: {expectedRuntime: 2h}}":              "did you mean capmgr.io/expected-runtime?",
+		"metadata: {annotations: {kai.scheduler/idle-timout: 2h}}":    "did you mean capmgr.io/idle-timeout?",
+		"metadata: {labels: {queue: mail, kai.scheduler/queue: nlp}}": "",
+		"metadata: {labels: {example.com/queue: mail, zones: all}}":   "",
+		"metadata: {annotations: {status: done, name: a}}":            "",
+
 		"spec: {groups: [{template: {metadata: {annotations: {capmgr.io/zones: one}}}}]}": `must be single; got "one"`,
 	} {
 		got := Workload(objectOf(t, text), PriorityClasses{"urgent"})
