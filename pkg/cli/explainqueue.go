@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
@@ -46,6 +48,9 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) e
 		if next != name && (isHidden(err) || len(validation.IsDNS1123Subdomain(next)) > 0) {
 			break
 		}
+		if apierrors.IsNotFound(err) {
+			return fmt.Errorf("get queue %s: %w%s", next, err, spelling.Suggestion(next, queueNames(cmd.Context(), c)))
+		}
 		if err != nil {
 			return fmt.Errorf("get queue %s: %w", next, err)
 		}
@@ -56,6 +61,15 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) e
 		return err
 	}
 	return p.Queue(name, queues, config)
+}
+
+// queueNames returns the names of the cluster's queues, or nil if they cannot be listed.
+func queueNames(ctx context.Context, c client.Client) []string {
+	list := &queuev2.QueueList{}
+	if c.List(ctx, list) != nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(lint.ByName(list)))
 }
 
 func isHidden(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }

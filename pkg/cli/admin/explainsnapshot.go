@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/execute"
@@ -79,7 +81,9 @@ func explainSnapshot(
 	all := w.Decide().Statuses
 	for _, status := range all {
 		if concerns(status, wanted) {
-			statuses = append(statuses, *status)
+			advised := *status
+			advised.Advice = status.AdviceAmong(w.Decided().QueueNames())
+			statuses = append(statuses, advised)
 		}
 	}
 	if len(statuses) == 0 {
@@ -92,13 +96,15 @@ func explainSnapshot(
 	return p.Statuses(statuses, requests)
 }
 
-// suggestNamesake returns a sentence that points to a workload with the given name, of any kind and in any namespace. It returns ""
-// if there is none. The wrong kind is an easy mistake, because people also call a RayJob a job.
+// suggestNamesake returns a sentence that points to a workload with the same or a similar name, of any kind and in any namespace.
+// It returns "" if there is none. The wrong kind is an easy mistake, because people also call a RayJob a job.
 func suggestNamesake(statuses []*plan.Status, name string) string {
+	var names []string
 	for _, s := range statuses {
-		if s.Gang.Name == name {
-			return ". Did you mean " + s.Gang.String() + "?"
-		}
+		names = append(names, s.Gang.Name)
+	}
+	if k := slices.Index(names, spelling.Nearest(name, names)); k >= 0 {
+		return ". Did you mean " + statuses[k].Gang.String() + "?"
 	}
 	return ""
 }
@@ -110,7 +116,7 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 		queues[q.Name] = q.DeepCopy()
 	}
 	if queues[name] == nil {
-		return fmt.Errorf("queue %s does not exist", name)
+		return fmt.Errorf("queue %s does not exist%s", name, spelling.Suggestion(name, slices.Sorted(maps.Keys(queues))))
 	}
 	for _, status := range next.Queues {
 		if q := queues[status.Name]; q != nil {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/cli"
 )
@@ -84,4 +85,17 @@ spec:
 	} {
 		mentions(t, c.want, c.status, "plan", cluster, "-f", fileWith(t, c.manifest))
 	}
+}
+
+func TestMisspelledNamesGetASuggestion(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	misspelled := job("bert", "servng", "1", "1h")
+	mentions(t, "Did you mean serving? Create the queue", 2, "plan", "--playground", "-f", fileWith(t, misspelled))
+	p.write("job.yaml", misspelled)
+	p.pass(time.Minute)
+	mentions(t, "Did you mean serving?", 0, "explain", "--playground", "job/bert")
+	p.shows("/ui/workloads/default/job/bert", "Did you mean serving")
+	p.shows("/ui/statuses/default/Job/bert", "Did you mean serving?")
+	mentions(t, "did you mean research?", 255, "explain", "--playground", "queue/reserch")
+	mentions(t, "Did you mean raycluster/default/train?", 255, "explain", "--playground", "raycluster/trian")
 }

@@ -79,7 +79,8 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	}
 	g, status, v := in.Snapshot.Gangs[k], in.Plan.Statuses[k], viewer.of(in)
 	w := &WorkloadDetails{Workload: workloadOf(in, v, g, status), Object: g.Ref(), Groups: groupsOf(g)}
-	w.Why, w.Help = v.renderPast(statusText(status, status.Message)), v.renderPast(statusText(status, status.Advice))
+	w.Why = v.renderPast(statusText(status, status.Message))
+	w.Help = v.renderPast(statusText(status, status.AdviceAmong(in.Snapshot.QueueNames())))
 	w.When = v.renderPast(in.whenOf(status, w.Workload))
 	w.Considered = v.reader.Details(status.Details)
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil
@@ -273,7 +274,9 @@ func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 	if status == nil {
 		return nil
 	}
-	fuller, written := viewer.Reader(in.Snapshot).Status(status), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
+	advised := *status
+	advised.Advice = status.AdviceAmong(in.Snapshot.QueueNames())
+	fuller, written := viewer.Reader(in.Snapshot).Status(&advised), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
 	isCondition := status.Pending() && (o.Kind == "Pod" || len(pods) > 0)
 	if !isCondition && fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {
 		return nil

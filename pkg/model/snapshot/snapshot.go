@@ -192,6 +192,14 @@ func (s *Snapshot) Gang(id GangID) *Gang {
 	return find(s.Gangs, id, func(g *Gang) GangID { return g.ID })
 }
 
+// QueueNames returns the names of all queues.
+func (s *Snapshot) QueueNames() (names []string) {
+	for _, q := range s.Queues {
+		names = append(names, q.Name)
+	}
+	return names
+}
+
 // Queue returns the queue with the given name, or nil if there is none.
 func (s *Snapshot) Queue(name string) *Queue {
 	return find(s.Queues, name, func(q *Queue) string { return q.Name })
