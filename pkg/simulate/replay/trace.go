@@ -186,6 +186,9 @@ func (t *trace) finish() error {
 	}
 	t.warnAbout(t.withoutGPUs, "the job has no GPUs, so it is left out")
 	t.warnAbout(t.renamed, "an earlier job has the same name, so a number is added to it")
+	if !t.times.hasLargeNumbers {
+		t.warnAbout(t.times.compactDates, "submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31")
+	}
 	sortBySubmission(t.jobs)
 	if looksLikeSerialDates(t.jobs) {
 		t.warnings = append(t.warnings, "submit_s is read as seconds, but its numbers look like the dates of a spreadsheet; "+

@@ -70,6 +70,13 @@ func TestTraceWarnings(t *testing.T) {
 		{in: cleanTrace + "d,0,1,0,\ne,0,1,,\n", jobs: 3, warning: "line 5 and 1 more: the job has no GPUs, so it is left out"},
 		{in: traceHeader + "a,46035.39,60,1\nb,46036.04,60,1\n", jobs: 2, warning: "submit_s is read as seconds, but its numbers look " +
 			"like the dates of a spreadsheet; if they are, format the column like 2026-01-31 14:30:00"},
+		{in: traceHeader + "a,20260131,60,1\nb,20260201,60,1\n", jobs: 2,
+			warning: "line 2 and 1 more: submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31"},
+		{in: cleanTrace + "d,20260131,60,1\n", jobs: 4,
+			warning: "line 5: submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31"},
+		{in: traceHeader + "a,2026013114,60,1\n", jobs: 1,
+			warning: "line 2: submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31"},
+		{in: cleanTrace + "d,20260131,60,1\ne,20267700,60,1\n", jobs: 5},
 		// No version accepted these.
 		{in: traceHeader, err: "the trace has no jobs"},
 		{in: strings.ReplaceAll(cleanTrace+"Total,14,999,7,\n", ",", ";"), err: `line 5: job: "Total" looks like`},

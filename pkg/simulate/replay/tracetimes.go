@@ -52,6 +52,11 @@ type timeReader struct {
 	// firstDate and firstOffset are the first lines that give the submission time as a date and as an offset. Each is 0 if
 	// there is no such line.
 	firstDate, firstOffset int
+
+	// compactDates has the lines whose submission time looks like 20260131, and hasLargeNumbers is true if another line has a
+	// number of at least that length that is not a date. Such a number shows that the resemblance is a coincidence.
+	compactDates    []int
+	hasLargeNumbers bool
 }
 
 func newTimeReader() *timeReader {
@@ -94,6 +99,7 @@ func (r *timeReader) duration(cell string) (time.Duration, error) {
 // submission reads a submission time, which is either an offset from the start of the trace, a date or a Unix time. Dates and
 // Unix times are returned as the time since 1970.
 func (r *timeReader) submission(cell string) (time.Duration, error) {
+	r.noteCompactDate(cell)
 	if offset, err := r.duration(cell); err == nil {
 		r.firstOffset = cmp.Or(r.firstOffset, r.line)
 		return offset, nil
@@ -110,6 +116,21 @@ func (r *timeReader) submission(cell string) (time.Duration, error) {
 	}
 	r.firstDate = cmp.Or(r.firstDate, r.line)
 	return wholeSeconds(seconds), nil
+}
+
+// noteCompactDate records whether a submission time could be a date without separators, with or without the hour. Dates that also
+// have minutes need no warning, because they are too large to be accepted as numbers.
+func (r *timeReader) noteCompactDate(cell string) {
+	const layout, shortest = "2006010215", len("20060102")
+	digits, _, _ := strings.Cut(cell, ".")
+	if len(digits) < shortest || strings.Trim(digits, "0123456789") != "" {
+		return
+	}
+	if t, err := time.Parse(layout[:min(len(digits), len(layout))], digits); err == nil && t.Year() >= 2000 && t.Year() < 2100 {
+		r.compactDates = append(r.compactDates, r.line)
+	} else {
+		r.hasLargeNumbers = true
+	}
 }
 
 // beforeTime matches the T between the date and the time in ISO 8601.
