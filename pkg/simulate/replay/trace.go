@@ -74,7 +74,7 @@ func readTrace(in io.Reader) (*trace, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &trace{times: newTimeReader(), uses: map[string]int{}, queues: map[string]string{}}
+	t := &trace{times: newTimeReader(), uses: map[string]int{}, queues: map[string]string{}, warnings: rows.headerWarnings()}
 	for {
 		err := rows.next()
 		if errors.Is(err, io.EOF) {

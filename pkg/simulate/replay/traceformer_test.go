@@ -77,6 +77,10 @@ func TestTraceWarnings(t *testing.T) {
 		{in: traceHeader + "a,2026013114,60,1\n", jobs: 1,
 			warning: "line 2: submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31"},
 		{in: cleanTrace + "d,20260131,60,1\ne,20267700,60,1\n", jobs: 5},
+		{in: "job,submit_s,duration_s,gpus,qeue,gpu_per_pod,dc,gpu\na,0,60,2,nlp,2,x,a10\n", jobs: 1,
+			warning: "line 1: the column \"qeue\" is ignored; did you mean queue?\n" +
+				`line 1: the column "gpu_per_pod" is ignored; did you mean gpus_per_pod?`},
+		{in: "job,submit_s,duration_s,gpus,queue,queued\na,0,60,2,nlp,5\n", jobs: 1},
 		// No version accepted these.
 		{in: traceHeader, err: "the trace has no jobs"},
 		{in: strings.ReplaceAll(cleanTrace+"Total,14,999,7,\n", ",", ";"), err: `line 5: job: "Total" looks like`},

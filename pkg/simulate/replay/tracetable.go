@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/capmgr/capmgr/api/spelling"
 )
 
 // table reads the rows of a trace.
@@ -53,6 +55,18 @@ func (t *table) checkHeader() error {
 		}
 	}
 	return nil
+}
+
+// headerWarnings returns a warning for each ignored column whose name is almost that of an optional column that the table lacks.
+func (t *table) headerWarnings() (warnings []string) {
+	// The name vc is so short that unrelated names, such as dc, would count as misspellings.
+	absent := slices.DeleteFunc(slices.Clone(optionalColumns), func(name string) bool { return name == "vc" || slices.Contains(t.header, name) })
+	for _, name := range t.header {
+		if suggestion := spelling.Suggestion(name, absent); suggestion != "" {
+			warnings = append(warnings, fmt.Sprintf("line %d: the column %q is ignored%s", t.headerLine, name, suggestion))
+		}
+	}
+	return warnings
 }
 
 func newCSVReader(text string, separator rune) *csv.Reader {
