@@ -99,3 +99,11 @@ func TestMisspelledNamesGetASuggestion(t *testing.T) {
 	mentions(t, "did you mean research?", 255, "explain", "--playground", "queue/reserch")
 	mentions(t, "Did you mean raycluster/default/train?", 255, "explain", "--playground", "raycluster/trian")
 }
+
+func TestPlaygroundWarnsAboutItsTrace(t *testing.T) {
+	var out strings.Builder
+	o := playgroundOptions{dir: t.TempDir(), trace: fileWith(t, strings.Replace(oneJob, "queue", "qeue", 1))}
+	if _, err := newPlayground(t.Context(), o, &out); err != nil || !strings.Contains(out.String(), "did you mean queue?") {
+		t.Errorf("got the error %v and the output %q", err, &out)
+	}
+}

@@ -108,7 +108,7 @@ type playgroundSession struct {
 }
 
 func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*playgroundSession, error) {
-	start, jobs, err := o.prepare()
+	start, jobs, err := o.prepare(out)
 	if err != nil {
 		return nil, err
 	}

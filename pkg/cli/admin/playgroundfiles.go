@@ -6,6 +6,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -49,13 +50,13 @@ func (o playgroundOptions) configPath() string {
 }
 
 // prepare returns the initial cluster and the jobs of the trace. If the directory has no YAML files, it writes the initial ones.
-func (o playgroundOptions) prepare() (start *simulate.ClusterSnapshot, jobs []replay.Job, err error) {
+func (o playgroundOptions) prepare(warnings io.Writer) (start *simulate.ClusterSnapshot, jobs []replay.Job, err error) {
 	start = &simulate.ClusterSnapshot{Time: time.Now().UTC().Truncate(time.Minute)}
 	if o.snapshot != "" {
 		start, err = loadSnapshot(o.snapshot)
 	}
 	if err == nil && o.trace != "" {
-		jobs, err = simulateOptions{trace: o.trace}.jobs()
+		jobs, err = simulateOptions{trace: o.trace, warnings: warnings, rejectsFormerTraces: true}.jobs()
 	}
 	if err != nil {
 		return nil, nil, err

@@ -37,8 +37,10 @@ type simulateOptions struct {
 	refusals                                      []string
 	spot                                          map[string]string
 
-	// warnings receives the warnings about the trace. If it is nil, a trace that only earlier versions accepted is rejected.
+	// warnings receives the warnings about the trace and the Queues.
 	warnings io.Writer
+	// rejectsFormerTraces rejects a trace that only earlier versions accepted.
+	rejectsFormerTraces bool
 }
 
 func newSimulateCommand() *cobra.Command {
@@ -251,10 +253,11 @@ func (o simulateOptions) jobs() ([]replay.Job, error) {
 }
 
 func (o simulateOptions) readTrace(in io.Reader) ([]replay.Job, error) {
-	if o.warnings == nil {
-		return replay.ReadTrace(in)
+	read := replay.ReadTraceWithWarnings
+	if o.rejectsFormerTraces {
+		read = replay.ReadCurrentTrace
 	}
-	jobs, warnings, err := replay.ReadTraceWithWarnings(in)
+	jobs, warnings, err := read(in)
 	for _, warning := range warnings {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}

@@ -58,11 +58,18 @@ var (
 // ReadTrace reads jobs from CSV, in the variants that spreadsheets and scripts produce. It rejects rows that look like
 // mistakes, and returns the jobs sorted by submission time.
 func ReadTrace(in io.Reader) ([]Job, error) {
+	jobs, _, err := ReadCurrentTrace(in)
+	return jobs, err
+}
+
+// ReadCurrentTrace is like ReadTrace, but also returns the warnings. Unlike ReadTraceWithWarnings, it makes no exception for the
+// traces of earlier versions.
+func ReadCurrentTrace(in io.Reader) (jobs []Job, warnings []string, err error) {
 	t, err := readTrace(in)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	return t.jobs, nil
+	return t.jobs, t.warnings, nil
 }
 
 func readTrace(in io.Reader) (*trace, error) {
