@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/capmgr/capmgr/api/internal/decode"
 )
 
 // Dollars is an amount of US dollars, or a price in dollars per hour, stored in millionths of a dollar. Unlike a
@@ -34,6 +36,8 @@ func ParseDollars(s string) (Dollars, error) {
 		return 0, fmt.Errorf(`must not be negative; got %q`, s)
 	case strings.Contains(s, "$"):
 		return 0, fmt.Errorf(`must not have a dollar sign; got %q`, s)
+	case decode.CommaAdvice(s) != "":
+		return 0, fmt.Errorf(`must not have a comma; got %q; %s`, s, decode.CommaAdvice(s))
 	}
 	whole, fraction, point := strings.Cut(s, ".")
 	if !isDigits(whole) || point && !isDigits(fraction) {

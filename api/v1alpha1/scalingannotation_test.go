@@ -24,6 +24,7 @@ func TestParseScalingAnnotation(t *testing.T) {
 		"{maxGPUs: -1}":            "maxGPUs: must be 0 or more",
 		"{maxNodes: {g5: -1}}":     "maxNodes.g5: must be 0 or more",
 		"{maxHourlyCost: $20}":     "dollar sign",
+		"{maxHourlyCost: 1,200}":   "remove the comma, as in 1200",
 		"{maxGPUs: 8, minGPUs: 1}": "only be set in the configuration",
 		strings.Repeat(" ", 5000):  "at most 4096 bytes",
 	} {

@@ -180,6 +180,9 @@ func (d *Decoder) wrongType(in any, want string, path *field.Path) {
 		got = "a list"
 	case string:
 		got = fmt.Sprintf("%q", in)
+		if advice := CommaAdvice(in); advice != "" {
+			got += "; " + advice
+		}
 	}
 	d.report(path, "must be "+want+"; got "+got)
 }

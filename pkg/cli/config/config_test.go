@@ -116,6 +116,10 @@ func TestDecodeErrors(t *testing.T) {
 		"ListForObject": {header + "limits: []\n",
 			"limits: must be an object with the fields maxHourlyCost, maxMonthlyCost, maxNewNodesPerHour, maxNodes, maxSparePercent; got a list"},
 		"ObjectForList": {header + "nodeGroups: {}\n", "nodeGroups: must be a list; got an object"},
+		"CommaInBraces": {header + "limits: {maxMonthlyCost: 5,000,000, maxNodes: 8}\n",
+			"line 3: maxMonthlyCost: must not have a comma; remove the comma, as in 5000000"},
+		"CommaInInteger": {strings.Replace(group, "16", "1,600", 1),
+			`nodeGroups[0].maxNodes: must be an integer with at most 32 bits, without quotes; got "1,600"; remove the comma, as in 1600`},
 		"IntegerKey": {header + "queues: {5: {}}\n", "queues: must be an object with names as keys; " +
 			"got an object with keys that are not strings; add quotes to the keys"},
 		"NumberForDuration": {group + "  scaleDownAfterIdle: 300\n",
