@@ -107,3 +107,11 @@ func TestPlaygroundWarnsAboutItsTrace(t *testing.T) {
 		t.Errorf("got the error %v and the output %q", err, &out)
 	}
 }
+
+func TestErrorsPointToTheWrongValue(t *testing.T) {
+	mentions(t, `metadata.annotations["capmgr.io/max-monthly-cost"]: must be a string in quotes`, 255,
+		simulationWith(t, "a: b, capmgr.io/max-monthly-cost: 5000", "")...)
+	mentions(t, "spec: a number seems to have a comma", 255, simulationWith(t, "", "priority: 1,000")...)
+	inTemplate := strings.Replace(job("a", "research", "1", "1h"), "  template:\n", "  template:\n    metadata: {labels: {spot: true}}\n", 1)
+	mentions(t, `spec.template.metadata.labels["spot"]: must be a string`, 255, "plan", emptyCluster(t), "-f", fileWith(t, inTemplate))
+}

@@ -105,27 +105,76 @@ func Typed(read []*unstructured.Unstructured, scheme *runtime.Scheme) (objects [
 		}
 		object, _, err := decoder.Decode(text, nil, nil)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", NameOf(u), withoutGoTypes(err))
+			return nil, fmt.Errorf("%s: %w", NameOf(u), inTermsOfFile(err, u))
 		}
 		objects = append(objects, object)
 	}
 	return objects, nil
 }
 
+// inTermsOfFile rewords an error of the decoder so that it points to what the user has written.
+func inTermsOfFile(err error, u *unstructured.Unstructured) error {
+	// YAML reads {limit: 1,000} as the value 1 and a second key without a value.
+	isAfterComma := func(path []string, value any) bool {
+		return value == nil && strings.Trim(path[len(path)-1], "0123456789.") == ""
+	}
+	if path := findField(u.Object, nil, isAfterComma); len(path) > 1 {
+		return fmt.Errorf("%s: a number seems to have a comma, which ends a value between braces; write it like 5000 or 12.5 (%w)",
+			strings.Join(path[:len(path)-1], "."), withoutGoTypes(err, u))
+	}
+	return withoutGoTypes(err, u)
+}
+
+// findField returns the path of the first field for which matches is true, or nil. Like the decoder, it omits the indexes of lists.
+func findField(value any, path []string, matches func(path []string, value any) bool) []string {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			if found := findField(item, path, matches); found != nil {
+				return found
+			}
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			child := append(slices.Clip(path), name)
+			if matches(child, value[name]) {
+				return child
+			}
+			if found := findField(value[name], child, matches); found != nil {
+				return found
+			}
+		}
+	}
+	return nil
+}
+
+// withKey adds the key to the path of a map of strings, such as annotations. The decoder names only the map if a value in it is not
+// a string. Any other path is returned unchanged.
+func withKey(field string, u *unstructured.Unstructured) string {
+	path := findField(u.Object, nil, func(path []string, value any) bool {
+		_, isString := value.(string)
+		return !isString && value != nil && strings.Join(path[:len(path)-1], ".") == field
+	})
+	if path == nil {
+		return field
+	}
+	return fmt.Sprintf("%s[%.100q]", field, path[len(path)-1])
+}
+
 // withoutGoTypes rewords an error about a value of the wrong type, which the decoder describes in terms of Go.
-func withoutGoTypes(err error) error {
+func withoutGoTypes(err error, u *unstructured.Unstructured) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	var want string
+	field, want := wrong.Field, ""
 	switch wrong.Type.Kind() {
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		want = "a whole number without quotes"
 	case reflect.Bool:
 		want = "true or false without quotes"
 	case reflect.String:
-		want = "a string in quotes"
+		field, want = withKey(field, u), "a string in quotes"
 	case reflect.Slice:
 		want = "a list"
 	case reflect.Map, reflect.Struct:
@@ -133,7 +182,7 @@ func withoutGoTypes(err error) error {
 	default:
 		return err
 	}
-	return fmt.Errorf("%s: must be %s; got %s", wrong.Field, want, wrong.Value)
+	return fmt.Errorf("%s: must be %s; got %s", field, want, wrong.Value)
 }
 
 // SetNamespace sets the namespace of the objects that have none.
