@@ -143,6 +143,10 @@ func (s screen) printProblems() {
 	if s.MoreProblems > 0 {
 		fmt.Fprintf(s, "\nand %s\n", plan.Count(s.MoreProblems, "more problem"))
 	}
+	if s.NeedsPlaygroundNote() {
+		fmt.Fprintln(s)
+		s.wrap(overview.PlaygroundNote, 0)
+	}
 }
 
 func sentences(texts ...message.Spans) string {

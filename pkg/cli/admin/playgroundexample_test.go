@@ -139,3 +139,11 @@ func TestFirstSuggestionHarmsNobody(t *testing.T) {
 		t.Errorf("both budgets are in the way, but the first suggestion is %+v", first)
 	}
 }
+
+func TestSuggestedCommandsSuitThePlayground(t *testing.T) {
+	p := startExample(t)
+	const explain, note = "explain -n default rayjob/benchmark --playground", "The playground has no API server"
+	p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note)
+	prints(t, "status --playground", "capmgr "+explain, note)
+	prints(t, explain, "Finished")
+}

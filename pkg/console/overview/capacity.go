@@ -120,7 +120,7 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 		Class:   KeepsWaiting,
 		Cause:   message.Format("The account's quota for %s %s instances is used up", kind, family),
 		Help:    message.Plain("Request a higher quota"),
-		Command: explainCommand(all[0].Gang),
+		Command: f.explainCommand(all[0].Gang),
 	}
 	code := ec2Quotas[kind+"/"+familyOf(g)]
 	if code == "" || g.Provider != "aws" || g.Template == nil {
@@ -186,7 +186,7 @@ func (f *finder) fitsNowhere(w waiter) {
 			Cause:   message.Format("%s fits no %s", workload(first.Ref()), where),
 			Help:    statusText(first.status, first.status.Advice),
 			Effect:  statusText(first.status, first.status.Message),
-			Command: explainCommand(first.Gang),
+			Command: f.explainCommand(first.Gang),
 		}
 		if setting := f.fittingRequest(first.Gang); setting != nil {
 			p.Help = message.Plain("Request what the largest node offers")

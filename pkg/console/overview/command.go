@@ -43,8 +43,11 @@ func kubectlOnNode(node string, needs Permission, args ...string) suggestion {
 }
 
 // explainCommand suggests the command that prints the full status of a workload.
-func explainCommand(g *snapshot.Gang) suggestion {
+func (in Input) explainCommand(g *snapshot.Gang) suggestion {
 	command := Command("capmgr", "explain", "-n", g.Namespace, kindOf(g)+"/"+g.Name)
+	if in.Playground {
+		command += " --playground"
+	}
 	return suggest(command, message.Object{Namespace: g.Namespace}, WorkloadPermission("get", g.Ref()))
 }
 

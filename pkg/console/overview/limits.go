@@ -33,7 +33,7 @@ func (f *finder) allowPurchases(all []waiter) func() (message.Text, suggestion) 
 		advice := statusText(first.status, first.status.Advice)
 		k := slices.IndexFunc(raises, func(r scaling.Raise) bool { return r.Kind == scaling.NotConfigured })
 		if k < 0 {
-			return advice, explainCommand(first.Gang)
+			return advice, f.explainCommand(first.Gang)
 		}
 		setting := fmt.Sprintf("queues: {%s: {scaling: {maxGPUs: %s}}}", first.Queue, raises[k].Value())
 		others := settingsText(first.Namespace, "Also set", slices.Delete(raises, k, k+1))

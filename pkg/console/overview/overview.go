@@ -26,6 +26,8 @@ type Input struct {
 	// ObservedGangs is set only by an observer. Its Snapshot has no gangs, because its Plan has no decisions about them.
 	ObservedGangs []*snapshot.Gang
 
+	// Playground is true if the cluster is simulated.
+	Playground bool
 	// WebhookError says why the webhook cannot serve requests. It is empty if the webhook works or is not configured.
 	WebhookError string
 	// DamagedLedger has the names of the ledger's ConfigMaps that contain damaged data.
@@ -37,6 +39,8 @@ type Overview struct {
 	// Time is the time of the snapshot.
 	Time    time.Time `json:"time"`
 	Cluster string    `json:"cluster,omitempty"`
+	// Playground is true if the cluster is simulated.
+	Playground bool `json:"playground,omitempty"`
 
 	// Headline states the worst problem in one sentence, and Detail summarizes the rest.
 	Headline message.Spans `json:"headline"`
@@ -137,6 +141,7 @@ func (o *Overview) For(viewer Viewer) *Overview {
 	out := &Overview{
 		Time:        c.Snapshot.Now,
 		Cluster:     c.Cluster,
+		Playground:  c.Playground,
 		NotDeciding: c.Now.Sub(c.Snapshot.Now) > staleAfter,
 		Queues:      v.queues(c.queues),
 		Activity:    v.events(c.history, maxEvents),
@@ -156,6 +161,14 @@ func (o *Overview) For(viewer Viewer) *Overview {
 	headline, detail := out.summarize(problems, c.expectedOf(viewer), c.History)
 	out.Headline, out.Detail = v.renderPast(headline), v.render(detail)
 	return out
+}
+
+// PlaygroundNote goes with the kubectl commands that a playground suggests.
+const PlaygroundNote = "The playground has no API server. Instead of running kubectl, make the same change in its files."
+
+// NeedsPlaygroundNote reports whether the cluster is simulated and one of the problems has a kubectl command.
+func (o *Overview) NeedsPlaygroundNote() bool {
+	return o.Playground && slices.ContainsFunc(o.Problems, func(p Problem) bool { return strings.HasPrefix(p.Command.String(), "kubectl ") })
 }
 
 // QueuesFor returns the same queues as For, without computing the rest of the overview.

@@ -72,7 +72,7 @@ func (f *finder) waitForAdvice(w waiter) {
 			Class:   KeepsWaiting,
 			Cause:   statusText(first.status, first.status.Message),
 			Help:    statusText(first.status, first.status.Advice),
-			Command: explainCommand(first.Gang),
+			Command: f.explainCommand(first.Gang),
 			Action:  actionOf(first),
 		}
 	})
@@ -237,7 +237,7 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 		Cause:   message.Format("%s has finished and has held %s", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
 		Effect:  f.costSince(hourly, g.End.At),
 		Help:    message.Plain("Delete it when its logs are no longer needed"),
-		Command: explainCommand(g),
+		Command: f.explainCommand(g),
 	}
 	if g.Kind == "RayJob" {
 		p.Help = message.Sentences(p.Help, message.Plain("If future jobs set shutdownAfterJobFinishes, KubeRay frees their GPUs automatically"))
@@ -300,7 +300,7 @@ func (f *finder) checkUnusedGPUs(g *snapshot.Gang) {
 		Since:   since,
 		Cause:   message.Format("%s does not use %s", workload(g.Ref()), snapshot.GPU.FormatOf(unused, held)),
 		Help:    message.Format("Ask its owners in namespace %s whether they still need it", g.Namespace),
-		Command: explainCommand(g),
+		Command: f.explainCommand(g),
 	}
 	if unused < held {
 		p.Help = message.Format("Ask its owners in namespace %s to request %s", g.Namespace, snapshot.FormatGPUs(held-unused))

@@ -33,7 +33,7 @@ func (v nodeView) parts(f frame) []part {
 		para("path", moreLink("/ui/nodes/", "Nodes"), g.If(v.Group != "", g.Group{g.Text(" / "), linkTo("node-groups", v.Group)})),
 		h.H1(g.Text(v.Name), g.If(v.State == overview.NodeUnusable, pill("bad", "Unusable"))),
 		para("quiet", linked(v.Headline)),
-		command(v.Command.String()),
+		g.If(f.Playground == nil, command(v.Command.String())), // The playground has no API server to describe the node.
 	}
 	used := h.I(h.Class(v.Cell.class()+" big"), h.Role("img"),
 		h.Aria("label", fmt.Sprintf("%d of %d GPUs are used", v.Used, v.GPUs)))

@@ -97,7 +97,8 @@ func (v overviewView) problems(f frame) element {
 	return section("h-problems", len(v.Problems) > 0,
 		heading("h-problems", choose(v.NeedsYou, "Needs attention", "Needs no action")),
 		h.Ul(h.Class("problems"), g.Map(v.Problems, f.problem)),
-		g.If(v.MoreProblems > 0, para("after quiet", g.Text("and "+plan.Count(v.MoreProblems, "more problem")))))
+		g.If(v.MoreProblems > 0, para("after quiet", g.Text("and "+plan.Count(v.MoreProblems, "more problem")))),
+		g.If(v.NeedsPlaygroundNote(), para("after small quiet", g.Text(overview.PlaygroundNote))))
 }
 
 func (f frame) problem(p overview.Problem) g.Node {

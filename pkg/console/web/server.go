@@ -100,6 +100,7 @@ func (s *Server) record(in overview.Input) {
 	defer s.mu.Unlock()
 	guard.Do("record a scheduling cycle", func() {
 		in.Now, in.Cluster, in.History, in.WebhookError = s.Now(), s.Cluster, &s.history, s.WebhookError()
+		in.Playground = s.Playground != nil
 		if l := s.latestLedger(); l != nil {
 			for _, d := range l.Damage {
 				in.DamagedLedger = append(in.DamagedLedger, d.Object)

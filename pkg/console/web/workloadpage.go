@@ -96,8 +96,7 @@ func (v workloadView) changes(f frame) element {
 	return section("h-changes", true,
 		heading("h-changes", "What would make it start sooner", note("Each change was simulated on the current cluster")),
 		h.Ol(h.Class("changes"), g.Map(v.Changes[1:], f.change)),
-		g.If(f.Playground != nil, para("after small quiet",
-			g.Text("The playground has no API server. Instead of running a command, make the same change in its files."))))
+		g.If(f.Playground != nil, para("after small quiet", g.Text(overview.PlaygroundNote))))
 }
 
 // change shows one suggestion. If it evicts another workload, the command is folded away, so that nobody copies it by mistake.
