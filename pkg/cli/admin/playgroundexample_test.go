@@ -2,6 +2,7 @@ package admin
 
 import (
 	"html"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -146,4 +147,25 @@ func TestSuggestedCommandsSuitThePlayground(t *testing.T) {
 	p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note)
 	prints(t, "status --playground", "capmgr "+explain, note)
 	prints(t, explain, "Finished")
+}
+
+func TestTeamsKeepTheirColors(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	swatch := regexp.MustCompile(`swatch solid (q\d)"></i><a href="/ui/queues/(\w+)"`)
+	colors := func() map[string]string {
+		p.pass(time.Minute)
+		w, byQueue := httptest.NewRecorder(), map[string]string{}
+		p.page.Handler().ServeHTTP(w, httptest.NewRequestWithContext(t.Context(), http.MethodGet, "/ui/queues/", http.NoBody))
+		for _, m := range swatch.FindAllStringSubmatch(w.Body.String(), -1) {
+			byQueue[m[2]] = m[1]
+		}
+		return byQueue
+	}
+	before := colors()
+	p.write("audio.yaml", prints(t, "create queue audio --gpus 100 --dry-run"))
+	after := colors()
+	before["audio"] = after["audio"]
+	if len(after) < 3 || !maps.Equal(before, after) {
+		t.Errorf("the colors have changed from %v to %v", before, after)
+	}
 }

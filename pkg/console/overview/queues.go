@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -15,6 +16,8 @@ type Queue struct {
 	Parent   string `json:"parent,omitempty"`
 	Depth    int    `json:"depth"`
 	Children int    `json:"children,omitempty"`
+	// Created decides the color of a top-level queue.
+	Created time.Time `json:"-"`
 
 	Used      int64 `json:"usedMilliGPU"`
 	FairShare int64 `json:"fairShareMilliGPU"`
@@ -120,7 +123,7 @@ type tree struct {
 // reached from the top and are left out. The statuses of their workloads report the cycle.
 func (t *tree) addChildren(parent string, depth int) (total backlog) {
 	siblings := t.children[parent]
-	// The order does not depend on usage, so that rows keep their places and colors.
+	// The order does not depend on usage, so that rows keep their places.
 	slices.SortFunc(siblings, func(a, b *snapshot.Queue) int {
 		return cmp.Or(cmp.Compare(b.Quota.MilliGPU, a.Quota.MilliGPU), cmp.Compare(a.Name, b.Name))
 	})
@@ -134,6 +137,7 @@ func (t *tree) addChildren(parent string, depth int) (total backlog) {
 			Parent:   parent,
 			Depth:    depth,
 			Children: len(t.children[q.Name]),
+			Created:  q.Created,
 			Quota:    q.Quota.MilliGPU,
 			Limit:    q.Limit.MilliGPU,
 		}

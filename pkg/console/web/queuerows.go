@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	g "maragu.dev/gomponents"
@@ -13,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// maxColor is the gray that is shared by all top-level queues after the seventh, and by everything that has no queue.
+// maxColor is the gray that is shared by all top-level queues but the seven oldest, and by everything that has no queue.
 const maxColor = 8
 
 // place is the position of a queue in the tree.
@@ -27,13 +28,21 @@ type place struct {
 func (p place) colorClass() string { return fmt.Sprint("q", cmp.Or(p.Color, maxColor)) }
 
 // placesOf returns the place of each queue. The list must have each parent before its children.
+//
+// Colors are assigned in the order of creation, so that neither a new queue nor a new quota changes the colors of other teams.
 func placesOf(queues []overview.Queue) map[string]place {
-	places, top := map[string]place{}, 0
+	tops := slices.DeleteFunc(slices.Clone(queues), func(q overview.Queue) bool { return q.Depth > 0 })
+	slices.SortFunc(tops, func(a, b overview.Queue) int {
+		return cmp.Or(a.Created.Compare(b.Created), cmp.Compare(a.Name, b.Name))
+	})
+	places := map[string]place{}
+	for k, q := range tops {
+		places[q.Name] = place{min(k+1, maxColor), q.Name}
+	}
 	for _, q := range queues {
-		if q.Depth == 0 {
-			top++
+		if parent := places[q.Parent]; q.Depth > 0 {
+			places[q.Name] = place{parent.Color, strings.TrimSpace(parent.Path + " " + q.Name)}
 		}
-		places[q.Name] = place{min(top, maxColor), strings.TrimSpace(places[q.Parent].Path + " " + q.Name)}
 	}
 	return places
 }
