@@ -169,3 +169,9 @@ func TestTeamsKeepTheirColors(t *testing.T) {
 		t.Errorf("the colors have changed from %v to %v", before, after)
 	}
 }
+
+func TestFinishedWorkloadThatHoldsGPUs(t *testing.T) {
+	p := startExample(t)
+	p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
+	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
+}

@@ -146,6 +146,10 @@ func historyOf(in Input, v view, g *snapshot.Gang) []Event {
 			out = append(out, v.event(r))
 		}
 	}
+	if g.End != nil && !g.End.At.IsZero() {
+		out = append(out, Event{Time: g.End.At, Text: v.render(message.Plain("Finished"))})
+		slices.SortStableFunc(out, func(a, b Event) int { return a.Time.Compare(b.Time) })
+	}
 	return out
 }
 

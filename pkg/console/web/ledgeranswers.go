@@ -16,8 +16,8 @@ type ledgerAnswers struct {
 	mu     sync.Mutex
 	ledger *ledger.Ledger
 	// byQueues is keyed by the names of the queues, joined with spaces.
-	byQueues map[string][]ledger.Point
-	ended    func() []ledger.Workload
+	byQueues  map[string][]ledger.Point
+	workloads func() []ledger.Workload
 	// byNamespace covers the current month.
 	byNamespace func() []ledger.Row
 }
@@ -35,10 +35,7 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 		start, _ := snapshot.MonthOf(l.AsOf)
 		return l.Rows(ledger.Query{From: start}, ledger.ByNamespace)
 	})
-	a.ended = sync.OnceValue(func() []ledger.Workload {
-		recent := l.Workloads(ledger.Query{From: l.AsOf.Add(-finishedPeriod)})
-		return slices.DeleteFunc(recent, func(w ledger.Workload) bool { return !w.Finished })
-	})
+	a.workloads = sync.OnceValue(func() []ledger.Workload { return l.Workloads(ledger.Query{From: l.AsOf.Add(-finishedPeriod)}) })
 }
 
 // series returns the combined cost of some queues over time. The names must be sorted. start and step are not part of the cache
@@ -57,12 +54,12 @@ func (a *ledgerAnswers) series(l *ledger.Ledger, start time.Time, step time.Dura
 	return a.byQueues[key]
 }
 
-// finished returns the workloads that have finished within finishedPeriod.
-func (a *ledgerAnswers) finished(l *ledger.Ledger) []ledger.Workload {
+// recent returns the workloads that have finished within finishedPeriod, and those that are still being charged.
+func (a *ledgerAnswers) recent(l *ledger.Ledger) []ledger.Workload {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.use(l)
-	return a.ended()
+	return a.workloads()
 }
 
 // namespaces returns what each namespace has spent in the current month, the most first. The caller must not modify the result.

@@ -52,7 +52,7 @@ func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overv
 	v.query.Del("version") // Requests for updates add this parameter, and it must not end up in links.
 	var err error
 	if v.showsFinished() {
-		v.rows, err = s.finishedFor(r, o)
+		v.rows, err = s.finishedFor(r, o, currentFor(in, viewer))
 	} else {
 		v.rows = currentFor(in, viewer)
 	}
@@ -89,14 +89,26 @@ func currentFor(in overview.Input, viewer overview.Viewer) []listed {
 	return append(waiting, others...)
 }
 
-// finishedFor returns the viewer's recently finished workloads, newest first.
-func (s *Server) finishedFor(r *http.Request, o *overview.Overview) (rows []listed, _ error) {
+// finishedFor returns the viewer's recently finished workloads, newest first. For the ledger, a workload is unfinished as long
+// as its pods remain, so the current workloads say which of those have finished.
+func (s *Server) finishedFor(r *http.Request, o *overview.Overview, current []listed) (rows []listed, _ error) {
 	l, viewer, err := s.ledgerFor(r, o)
 	if err != nil {
 		return nil, choose(errors.Is(err, errNoLedger), nil, err)
 	}
-	for _, w := range s.answers.finished(l) {
-		if viewer.Namespaces(w.Ref.Namespace) {
+	remaining := map[message.Object]workload{}
+	for _, w := range current {
+		if w.Reason == plan.Finished {
+			remaining[w.object()] = w.workload
+		}
+	}
+	for _, w := range s.answers.recent(l) {
+		switch row, remains := remaining[w.Ref.Object()]; {
+		case !viewer.Namespaces(w.Ref.Namespace):
+		case !w.Finished && remains:
+			row.Runtime = max(0, w.Runtime-max(0, w.Ended.Sub(row.Since))) // The ledger counts the time since its end as runtime.
+			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
+		case w.Finished:
 			name := message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object(), Gone: true}}
 			row := workload{Name: name, Queue: w.Queue, Reason: plan.Finished, GPUs: w.MilliGPUs, Since: w.Ended, Runtime: w.Runtime}
 			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
@@ -114,7 +126,11 @@ func (v workloadsView) parts(f frame) []part {
 		}
 		return g.If(len(names) > 0, para("found", links))
 	}
-	title := plan.Count(len(v.rows), "workload") + choose(v.showsFinished(), " finished in the last 7 days", "")
+	title := plan.Count(len(v.rows), "workload")
+	if v.showsFinished() {
+		isOlder := func(w listed) bool { return w.Running && f.Time.Sub(w.Since) > finishedPeriod }
+		title += " finished in the last 7 days" + choose(slices.ContainsFunc(v.rows, isOlder), ", or earlier but with pods left", "")
+	}
 	return []part{
 		{"workload-filters", banner("Filters", g.Group{h.H1(g.Text(v.title())), v.filters()})},
 		{"workload-list", section("h-list", true,

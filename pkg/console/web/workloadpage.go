@@ -136,7 +136,11 @@ func (v workloadView) history(f frame) element {
 		text := message.Spans{{Text: "Expected to " + choose(v.Running, "end", "start")}}
 		expected = append(expected, overview.Event{Time: v.Expected, Text: text})
 	}
-	return f.timeline(v.History, stateOf(v.Workload), expected)
+	now := stateOf(v.Workload)
+	if v.Reason == plan.Finished && v.Running {
+		now = choose(v.GPUs > 0, "Still holds "+snapshot.FormatGPUs(v.GPUs), "Still has pods")
+	}
+	return f.timeline(v.History, now, expected)
 }
 
 func (v workloadView) pods() element {
