@@ -175,3 +175,14 @@ func TestFinishedWorkloadThatHoldsGPUs(t *testing.T) {
 	p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
 	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
 }
+
+// The clock of a playground passes the simulated start within seconds, while the page still shows the same suggestions.
+func TestSuggestionsIncludeTheBootTime(t *testing.T) {
+	p := startExample(t)
+	const page, budget = "/ui/workloads/default/raycluster/tune", "Raise the budget of queue research"
+	for text, began := "", time.Now(); !strings.Contains(text, budget) && time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
+		_, text = p.request(http.MethodGet, page)
+	}
+	p.pass(10 * time.Minute)
+	p.shows(page, budget+" to $15.37/h Harms nobody It starts in about 4 min")
+}

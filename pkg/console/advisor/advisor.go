@@ -58,7 +58,7 @@ func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.Gan
 			return false, err
 		}
 		change.Name, change.Setting, change.Where, change.Needs = c.name, strings.Join(c.commands, " && "), c.where, c.needs
-		change.Delayed = delays(in.Snapshot, id, before.starts, after.starts)
+		change.Wait, change.Delayed = change.Start.Sub(s.Time), delays(in.Snapshot, id, before.starts, after.starts)
 		changes = append(changes, change)
 		return true, nil
 	}

@@ -23,6 +23,8 @@ type Change struct {
 
 	// Start is when the workload would start, or zero if that is not known.
 	Start time.Time `json:"start,omitzero"`
+	// Wait is how long after the change it would start. Unlike Start, this stays true while nobody makes the change.
+	Wait time.Duration `json:"-"`
 	// Hourly is what the workload would cost while it runs.
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
-	"time"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -95,13 +94,13 @@ func (v workloadView) changes(f frame) element {
 	}
 	return section("h-changes", true,
 		heading("h-changes", "What would make it start sooner", note("Each change was simulated on the current cluster")),
-		h.Ol(h.Class("changes"), g.Map(v.Changes[1:], f.change)),
+		h.Ol(h.Class("changes"), g.Map(v.Changes[1:], suggestion)),
 		g.If(f.Playground != nil, para("after small quiet", g.Text(overview.PlaygroundNote))))
 }
 
-// change shows one suggestion. If it evicts another workload, the command is folded away, so that nobody copies it by mistake.
-func (f frame) change(c overview.Change) g.Node {
-	starts := choose(c.Start.After(f.Time.Add(time.Minute)), "It starts at about "+f.clock(c.Start), "It starts at once")
+// suggestion shows one change. If it evicts another workload, the command is folded away, so that nobody copies it by mistake.
+func suggestion(c overview.Change) g.Node {
+	starts := choose(c.Wait > 0, "It starts in about "+overview.Duration(c.Wait), "It starts at once")
 	how := command(c.Setting)
 	switch {
 	case !c.Where.IsZero():
