@@ -186,3 +186,10 @@ func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 	p.pass(10 * time.Minute)
 	p.shows(page, budget+" to $15.37/h Harms nobody It starts in about 4 min")
 }
+
+func TestAdviceToDeleteAFinishedJob(t *testing.T) {
+	first := startExample(t).advice("transcribe")[0]
+	if first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
+		t.Errorf("the first suggestion is %+v", first)
+	}
+}

@@ -41,7 +41,7 @@ func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.Gan
 	ctx, cancel := context.WithTimeout(ctx, time.Duration(float64(maxAdviceTime)/advisorShare))
 	defer cancel()
 	s := a.Snapshot(a.Now())
-	before, err := a.simulate(ctx, s, a.Config, id)
+	before, err := a.simulate(ctx, s, candidate{}, id)
 	if err != nil {
 		return nil, err
 	}
@@ -51,8 +51,7 @@ func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.Gan
 		if errors.Is(ctx.Err(), context.Canceled) {
 			return false, nil
 		}
-		cluster, config := c.apply(s, a.Config)
-		after, err := a.simulate(ctx, cluster, config, id)
+		after, err := a.simulate(ctx, s, c, id)
 		change := after.change(id)
 		if err != nil || change.Start.IsZero() || !none.Start.IsZero() && none.Start.Sub(change.Start) < minGain {
 			return false, err
@@ -115,13 +114,11 @@ func (o *outcome) observe(p *plan.Plan, id snapshot.GangID) {
 	}
 }
 
-// simulate runs a cluster until nothing more is known to happen, or ctx is done. It pauses after each step to stay within
+// simulate runs a cluster with a change until nothing more is known to happen, or ctx is done. It pauses after each step to stay within
 // advisorShare.
-func (a *Advisor) simulate(
-	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config, id snapshot.GangID,
-) (out outcome, err error) {
+func (a *Advisor) simulate(ctx context.Context, s *simulate.ClusterSnapshot, c candidate, id snapshot.GangID) (out outcome, err error) {
 	began := a.Now()
-	w, err := s.NewWorld(config, nil)
+	w, err := c.world(s, a.Config)
 	if err != nil {
 		return out, err
 	}

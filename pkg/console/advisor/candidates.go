@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -16,6 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 // candidate is a change to the cluster that is worth a simulation.
@@ -30,6 +32,8 @@ type candidate struct {
 	edits               []edit
 	configured          []scaling.Raise
 	liftsPurchaseLimits bool
+	// deleted is the workload to delete, if there is one.
+	deleted snapshot.ObjectRef
 }
 
 // edit changes the object that has a UID.
@@ -52,7 +56,21 @@ func (c candidate) and(other candidate) candidate {
 	}
 }
 
-// apply returns copies of a cluster and its configuration that have the change.
+// world returns a simulation of a cluster in which the change has just been made.
+func (c candidate) world(s *simulate.ClusterSnapshot, config *v1alpha1.Config) (*simulate.World, error) {
+	s, config = c.apply(s, config)
+	w, err := s.NewWorld(config, nil)
+	if err != nil {
+		return nil, err
+	}
+	// The job is deleted from the World instead of the snapshot, so that its pods take their time to terminate.
+	if job := store.Get[*rayv1.RayJob](w.Objects, c.deleted.Namespace, c.deleted.Name); job != nil {
+		w.Delete(job)
+	}
+	return w, nil
+}
+
+// apply returns copies of a cluster and its configuration that have the edits and the raised limits.
 func (c candidate) apply(s *simulate.ClusterSnapshot, config *v1alpha1.Config) (*simulate.ClusterSnapshot, *v1alpha1.Config) {
 	changed := *s
 	changed.Objects = slices.Clone(s.Objects)
@@ -93,10 +111,36 @@ func candidatesFor(in overview.Input, cluster *simulate.ClusterSnapshot, id snap
 		purchases = append(purchases, limit.and(c))
 	}
 	all = append(all, purchases)
-	for _, c := range changeWorkload(in, g) {
+	for _, c := range slices.Concat(deleteFinished(in.Snapshot, g), changeWorkload(in, g)) {
 		all = append(all, []candidate{c})
 	}
 	return all
+}
+
+// deleteFinished returns a change for each finished RayJob that still holds GPUs and that capmgr may not evict. Each change takes a
+// simulation, so only a few are returned, those in the queue of the waiting gang first.
+func deleteFinished(s *snapshot.Snapshot, waiting *snapshot.Gang) []candidate {
+	const atMost = 3
+	holdsGPUs := func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 }
+	var own, others []candidate
+	for _, g := range s.Gangs {
+		if g.End == nil || g.Kind != "RayJob" || !g.NonPreemptible || !slices.ContainsFunc(g.Members, holdsGPUs) {
+			continue
+		}
+		c := candidate{
+			name:     message.Format("Delete the finished %s if its logs are no longer needed", g.Ref().Mention()),
+			commands: []string{overview.Command("kubectl", "-n", g.Namespace, "delete", "rayjob", g.Name)},
+			needs:    []overview.Permission{overview.WorkloadPermission("delete", g.Ref())},
+			deleted:  g.Ref(),
+		}
+		if g.Queue == waiting.Queue {
+			own = append(own, c)
+		} else {
+			others = append(others, c)
+		}
+	}
+	all := slices.Concat(own, others)
+	return all[:min(len(all), atMost)]
 }
 
 // changeWorkload returns the changes that the owner of a gang can make. Only Ray workloads can be changed while they wait.
