@@ -193,3 +193,7 @@ func TestAdviceToDeleteAFinishedJob(t *testing.T) {
 		t.Errorf("the first suggestion is %+v", first)
 	}
 }
+
+func TestSuggestedBudgetHasAUnit(t *testing.T) {
+	startExample(t).shows("/ui/", "to 8.05 (dollars per hour)")
+}

@@ -66,9 +66,21 @@ func settingsText(namespace, begin string, raises []scaling.Raise) message.Text 
 func Settings(raises []scaling.Raise) message.Text {
 	var settings []message.Text
 	for _, r := range raises {
-		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.ExceededLimit), whatif.Value(r)))
+		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.ExceededLimit), valueWithUnit(r)))
 	}
 	return message.List(settings...)
+}
+
+// valueWithUnit returns the new value of a limit. The unit of a budget is in parentheses, because it must not be copied into the setting.
+func valueWithUnit(r scaling.Raise) string {
+	switch r.Kind {
+	case scaling.MaxHourlyCost:
+		return whatif.Value(r) + " (dollars per hour)"
+	case scaling.MaxMonthlyCost:
+		return whatif.Value(r) + " (dollars per month)"
+	default:
+		return whatif.Value(r)
+	}
 }
 
 // patchQueues returns the commands that raise limits and quotas, one command for each queue.
