@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -82,7 +83,7 @@ func explainSnapshot(
 	for _, status := range all {
 		if concerns(status, wanted) {
 			advised := *status
-			advised.Advice = status.AdviceAmong(w.Decided().QueueNames())
+			advised.Advice = overview.FullAdvice(w.Decided(), status)
 			statuses = append(statuses, advised)
 		}
 	}

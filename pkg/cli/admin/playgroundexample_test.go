@@ -197,3 +197,9 @@ func TestAdviceToDeleteAFinishedJob(t *testing.T) {
 func TestSuggestedBudgetHasAUnit(t *testing.T) {
 	startExample(t).shows("/ui/", "to 8.05 (dollars per hour)")
 }
+
+func TestExplainNamesTheBudgetThatThePageSuggests(t *testing.T) {
+	p := startExample(t)
+	prints(t, "explain --playground raycluster/tune", "15.37")
+	p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
+}

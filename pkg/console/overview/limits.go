@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -53,6 +55,32 @@ func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
 		gangs = append(gangs, w.Gang)
 	}
 	return gangs
+}
+
+// FullAdvice returns the advice of a status with the parts that are too slow to find in every cycle: the queue that a misspelled
+// name stands for, and the values that limits on purchases would need.
+func FullAdvice(s *snapshot.Snapshot, status *plan.Status) message.Text {
+	g := s.Gang(status.Gang.GangID())
+	if g == nil || status.Reason != plan.BudgetExceeded && status.Reason != plan.ScalingLimitReached {
+		return status.AdviceAmong(s.QueueNames())
+	}
+	raises := slices.Concat(whatif.ScalingRaises(s, []*snapshot.Gang{g}), whatif.BudgetRaises(s, g.Queue))
+	if len(raises) == 0 {
+		return status.Advice
+	}
+	values := message.Format("To buy its nodes, set %s", Settings(raises))
+	if setting := explain.Setting(&raises[0].ExceededLimit); len(raises) == 1 && strings.HasSuffix(status.Advice.String(), setting.String()) {
+		values = message.Format("The suggested value is %s", valueWithUnit(raises[0]))
+	}
+	// The values reveal what others use, so they are only for readers who may see each queue, or the whole cluster.
+	for _, r := range raises {
+		if r.Queue == "" {
+			values = message.ForOperators(values)
+		} else {
+			values = message.ForQueue(r.Queue, values)
+		}
+	}
+	return message.Sentences(status.Advice, values)
 }
 
 func settingsText(namespace, begin string, raises []scaling.Raise) message.Text {

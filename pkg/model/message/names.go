@@ -53,6 +53,9 @@ func Private(namespace string, t Text) Text { return only(Object{Namespace: name
 // configuration of the whole cluster.
 func ForOperators(t Text) Text { return only(Object{Kind: NodeKind}, t) }
 
+// ForQueue returns a text that is shown only to readers who may see a queue.
+func ForQueue(name string, t Text) Text { return only(Object{Kind: QueueKind, Name: name}, t) }
+
 func only(subject Object, t Text) Text {
 	return Text{full: t.full, structure: &restricted{subject: subject, shown: t}}
 }
