@@ -203,3 +203,7 @@ func TestExplainNamesTheBudgetThatThePageSuggests(t *testing.T) {
 	prints(t, "explain --playground raycluster/tune", "15.37")
 	p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
 }
+
+func TestExampleHeadline(t *testing.T) {
+	startExample(t).shows("/ui/", "benchmark has finished but still holds 2 GPUs (since ", "1 other problem is temporary")
+}

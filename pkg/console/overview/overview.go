@@ -196,12 +196,12 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 		return message.Format("capmgr has made no scheduling decision since %s UTC", Clock(o.Time, o.Time)),
 			message.Plain("The data below is stale. See the capmgr log")
 	case needs > 0:
-		headline, detail = problems[0].headline(o.Time), message.Plain(moreText(needs-1, resolves, open))
+		headline, detail = problems[0].headline(o.Time), message.Plain(moreText("other problem", needs-1, resolves, open))
 	case len(o.Queues) == 0 && !o.Hidden.Queues:
 		return message.Plain("No queue exists yet"), message.Plain("Workloads run in queues. To create one: kubectl apply -f queues.yaml")
 	default:
 		headline = message.Plain("Healthy")
-		detail = message.Sentences(message.Plain("No action needed"), message.Plain(moreText(0, resolves, open)))
+		detail = message.Sentences(message.Plain("No action needed"), message.Plain(moreText("problem", 0, resolves, open)))
 		if o.Hidden != (Hidden{}) {
 			headline = message.Plain("Healthy, as far as you can see")
 		} else if since := h.healthySince; since.After(h.started) { // Before the manager started, the state is unknown.
@@ -216,18 +216,18 @@ func (o *Overview) summarize(problems []finding, expected int, h *History) (head
 }
 
 // moreText counts the problems other than the worst one.
-func moreText(needs, resolves, open int) string {
+func moreText(noun string, needs, resolves, open int) string {
 	var texts []string
 	if needs > 0 {
 		texts = append(texts, plan.Count(needs, "more problem")+" "+verb(needs, "needs", "need")+" attention")
 	}
 	if resolves > 0 {
-		texts = append(texts, plan.Count(resolves, "problem")+" will resolve "+verb(resolves, "itself", "themselves"))
+		texts = append(texts, plan.Count(resolves, noun)+" "+verb(resolves, "is", "are")+" temporary")
 	}
 	if open > 0 {
-		texts = append(texts, plan.Count(open, "problem")+" will last until other workloads end")
+		texts = append(texts, plan.Count(open, noun)+" will last until other workloads end")
 	}
-	return strings.Join(texts, ", ")
+	return strings.Join(texts, ". ")
 }
 
 func verb(n int, one, several string) string {

@@ -79,7 +79,7 @@ func (p *finding) headline(now time.Time) message.Text {
 	if strings.Contains(p.Cause.String(), ". ") { // The cause has several sentences, and a suffix would seem to refer to the last one.
 		return p.Cause
 	}
-	text := message.Format("%s since %s", p.Cause, Clock(p.Since, now))
+	text := message.Format("%s (since %s)", p.Cause, Clock(p.Since, now)) // Causes are in the present tense, which "since" cannot follow.
 	namesWaiter := p.Waiting == 1 && p.Cause.Names(func(o message.Object) bool { return o.Namespace != "" })
 	if p.Waiting == 0 || namesWaiter {
 		return text

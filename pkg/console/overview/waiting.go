@@ -234,7 +234,7 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 	p := finding{
 		Class:   Wastes,
 		Since:   g.End.At,
-		Cause:   message.Format("%s has finished and has held %s", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
+		Cause:   message.Format("%s has finished but still holds %s", workload(g.Ref()), snapshot.FormatGPUs(gpus)),
 		Effect:  f.costSince(hourly, g.End.At),
 		Help:    message.Plain("Delete it when its logs are no longer needed"),
 		Command: f.explainCommand(g),

@@ -25,7 +25,7 @@ func All() []Incident {
 		{"webhook-without-certificate", "webhook has no certificate", in(webhookWithoutCertificate)},
 		{"two-schedulers", "default-scheduler also allocates GPUs", in(twoSchedulers)},
 		{"idle-cluster", "notebook holds 8 GPUs and runs nothing", in(idleCluster)},
-		{"finished-job", "finetune has finished and has held 8 GPUs", in(finishedJob)},
+		{"finished-job", "finetune has finished but still holds 8 GPUs", in(finishedJob)},
 		{"stuck-drain", "cannot be drained", in(stuckDrain)},
 		{"account-quota", "account's quota for on-demand G instances is used up", in(accountQuota)},
 		{"fits-nowhere", "giant fits no node group", in(fitsNowhere)},
