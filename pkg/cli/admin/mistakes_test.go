@@ -115,3 +115,9 @@ func TestErrorsPointToTheWrongValue(t *testing.T) {
 	inTemplate := strings.Replace(job("a", "research", "1", "1h"), "  template:\n", "  template:\n    metadata: {labels: {spot: true}}\n", 1)
 	mentions(t, `spec.template.metadata.labels["spot"]: must be a string`, 255, "plan", emptyCluster(t), "-f", fileWith(t, inTemplate))
 }
+
+func TestSimulationOfOneJobUsesTheSingular(t *testing.T) {
+	for _, want := range []string{"1 job needs 1 GPU-hour.", "(1 job)", "1 waiting job."} {
+		mentions(t, want, 0, simulationWith(t, "", "")...)
+	}
+}

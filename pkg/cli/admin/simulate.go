@@ -290,8 +290,8 @@ func printBound(out io.Writer, c *replay.Comparison) {
 	if c.Jobs == 1 {
 		need, cost = "1 job needs", "it costs"
 	}
-	fmt.Fprintf(out, "%s %s GPU-hours. Without any waste %s $%s.\n",
-		need, overview.Thousands(c.GPUHours), cost, overview.Thousands(c.LowerBound))
+	fmt.Fprintf(out, "%s %s. Without any waste %s $%s.\n",
+		need, overview.Count(c.GPUHours, "GPU-hour"), cost, overview.Thousands(c.LowerBound))
 	if sentence := report.Surcharge(c); sentence != "" {
 		fmt.Fprintln(out, sentence)
 	}
@@ -352,7 +352,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	row("Mean wait, weighted by GPUs", func(s *replay.Result) string { return report.Duration(s.MeanWaitPerGPU) })
 	row("Wait (median, 90th percentile)", func(*replay.Result) string { return "" })
 	for k, w := range c.Systems[0].Waits {
-		row(fmt.Sprintf("  %s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s *replay.Result) string {
+		row(fmt.Sprintf("  %s (%s)", w.Sizes(), overview.Count(w.Jobs, "job")), func(s *replay.Result) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
@@ -367,12 +367,12 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 
 func printAnnouncements(out io.Writer, a replay.Announcements) {
 	if a.Jobs > 0 {
-		fmt.Fprintf(out, "\ncapmgr announced a start time to %s waiting jobs. %.0f %% of them waited as long as "+
+		fmt.Fprintf(out, "\ncapmgr announced a start time to %s. %.0f %% of them waited as long as "+
 			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
-			overview.Thousands(a.Jobs), a.Within20*100, a.WithinTwice*100)
+			overview.Count(a.Jobs, "waiting job"), a.Within20*100, a.WithinTwice*100)
 	}
 	if a.Unknown > 0 {
-		fmt.Fprintf(out, "\nFor %s waiting jobs, the start time was not known.", overview.Thousands(a.Unknown))
+		fmt.Fprintf(out, "\nFor %s, the start time was not known.", overview.Count(a.Unknown, "waiting job"))
 	}
 	if a.Jobs+a.Unknown > 0 {
 		fmt.Fprintln(out)

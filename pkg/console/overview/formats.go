@@ -55,6 +55,15 @@ var english = message.NewPrinter(language.English)
 // Thousands prints a number with separators, as in "3,150". It rounds to a whole number.
 func Thousands[N ~int | ~int64 | ~float64](n N) string { return english.Sprintf("%.0f", float64(n)) }
 
+// Count prints a number as Thousands does, followed by a noun in the singular or plural, as in "1 GPU-hour" or "3,150 jobs".
+func Count[N ~int | ~int64 | ~float64](n N, noun string) string {
+	number := Thousands(n)
+	if number == "1" {
+		return "1 " + noun
+	}
+	return number + " " + noun + "s"
+}
+
 // Sum prints an amount of money, as in "$22.69" or "$4,918". It leaves out the cents from $100 upward. All pages use it for sums,
 // and Hourly for prices.
 func Sum(d snapshot.Dollars) string {

@@ -38,7 +38,7 @@ func Write(out io.Writer, in Input) error {
 }
 
 func (v view) document() g.Node {
-	title := dollars(v.Systems[0].Dollars) + " for " + overview.Thousands(v.GPUHours) + " GPU-hours"
+	title := dollars(v.Systems[0].Dollars) + " for " + overview.Count(v.GPUHours, "GPU-hour")
 	if v.Caveat() != "" {
 		title = "Some jobs never finished"
 	}
@@ -49,10 +49,10 @@ func (v view) document() g.Node {
 		h.TitleEl(g.Text(title+" - capmgr simulate")),
 		h.StyleEl(g.Raw(style)),
 		h.H1(g.Text(cmp.Or(v.Caveat(), headline))),
-		h.P(g.Textf("The jobs need %s GPU-hours. On the cheapest GPUs and without any waste, they would cost %s. %s",
-			overview.Thousands(v.GPUHours), dollars(v.LowerBound), Surcharge(v.Comparison))),
-		h.P(h.Class("quiet"), g.Textf("The simulation ran the %s jobs of %s on the node groups in %s. %s",
-			overview.Thousands(v.Jobs), v.Trace, v.Config, v.Setting)),
+		h.P(g.Textf("The jobs need %s. On the cheapest GPUs and without any waste, they would cost %s. %s",
+			overview.Count(v.GPUHours, "GPU-hour"), dollars(v.LowerBound), Surcharge(v.Comparison))),
+		h.P(h.Class("quiet"), g.Textf("The simulation ran the %s of %s on the node groups in %s. %s",
+			overview.Count(v.Jobs, "job"), v.Trace, v.Config, v.Setting)),
 		h.H2(g.Text("Cost and waits")), v.table(),
 		h.H2(g.Text("What became of the GPU time")), v.bars(),
 		h.H2(g.Text("GPUs over time")), v.timelines(),
@@ -80,7 +80,7 @@ func (v view) table() g.Node {
 		row("quiet", "Wait (median, 90th percentile)", func(system) string { return "" }),
 	}
 	for k, w := range v.Systems[0].Waits {
-		rows = append(rows, row("part", fmt.Sprintf("%s (%s jobs)", w.Sizes(), overview.Thousands(w.Jobs)), func(s system) string {
+		rows = append(rows, row("part", fmt.Sprintf("%s (%s)", w.Sizes(), overview.Count(w.Jobs, "job")), func(s system) string {
 			if k >= len(s.Waits) {
 				return ""
 			}
@@ -110,7 +110,7 @@ func (v view) bars() g.Node {
 	for _, s := range v.Systems {
 		label, shapes := "", g.Group{}
 		for _, p := range v.Parts(s) {
-			text := p.Name + ": " + overview.Thousands(p.Hours) + " GPU-hours"
+			text := p.Name + ": " + overview.Count(p.Hours, "GPU-hour")
 			label += text + ". "
 			box := svg.Attrs{"class": p.Class, "x": p.X, "width": p.Width, "height": 24}
 			shapes = append(shapes, svg.El("rect", box, svg.El("title", nil, g.Text(text))))
@@ -142,15 +142,15 @@ func (v view) announcements() g.Node {
 	a := v.Announcements
 	switch {
 	case a.Jobs == 0 && a.Unknown > 0:
-		return h.P(g.Textf("%s jobs waited, but capmgr could not predict when any of them would start.", overview.Thousands(a.Unknown)))
+		return h.P(g.Textf("%s waited, but capmgr could not predict any start time.", overview.Count(a.Unknown, "job")))
 	case a.Jobs == 0:
 		return h.P(g.Text("No job waited."))
 	}
 	return g.Group{
-		h.P(g.Textf("capmgr announced a start time to %s waiting jobs. For %.0f%% of them, the actual wait was within 20%% of the "+
+		h.P(g.Textf("capmgr announced a start time to %s. For %.0f%% of them, the actual wait was within 20%% of the "+
 			"announced one. For %.0f%%, it was between half and twice as long, which is the gray band in the chart.",
-			overview.Thousands(a.Jobs), a.Within20*100, a.WithinTwice*100),
-			g.If(a.Unknown > 0, g.Textf(" For %s other jobs, the start time was not known.", overview.Thousands(a.Unknown)))),
+			overview.Count(a.Jobs, "waiting job"), a.Within20*100, a.WithinTwice*100),
+			g.If(a.Unknown > 0, g.Textf(" For %s, the start time was not known.", overview.Count(a.Unknown, "other job")))),
 		picture("-50 -10 390 370", fmt.Sprintf("Announced and actual waits of %d jobs", a.Jobs), h.Class("plot"),
 			svg.El("clipPath", svg.Attrs{"id": "plot"}, svg.El("path", svg.Attrs{"d": "M0,0H320V320H0Z"})),
 			svg.El("path", svg.Attrs{
