@@ -19,6 +19,9 @@ const maxGangs = 200
 // the node groups of the queue, it chooses the one that needs the fewest changes, and then the cheapest.
 func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise {
 	path := s.Path(gangs[0].Queue)
+	if len(path) == 0 { // No nodes are bought for a queue that does not exist, whatever the limits are.
+		return nil
+	}
 	allowed := cmp.Or(scaling.LimitsOf(s, path), &snapshot.PurchaseLimits{})
 	limits := scaling.NewLimits(s, nil, s.Path, &scaling.Occupancy{})
 	purchaseOf := func(g *snapshot.NodeGroup, nodes int) purchase {

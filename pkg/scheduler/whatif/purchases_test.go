@@ -63,3 +63,12 @@ func TestScalingRaisesSkipsAGroupWhoseNodesHaveNoDomainForTheGang(t *testing.T) 
 		t.Errorf("got %+v, want a larger size for %s", raises, s.NodeGroups[1].Name)
 	}
 }
+
+func TestScalingRaisesWithoutAQueue(t *testing.T) {
+	s := incidents.Crowded(1, 1, 1, 1)
+	waiting := waitingIn(s)
+	waiting[0].Queue = "misspelled"
+	if raises := whatif.ScalingRaises(s, waiting); len(raises) > 0 {
+		t.Errorf("got %+v, but no limit is in the way", raises)
+	}
+}
