@@ -189,6 +189,7 @@ func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 
 func TestAdviceToDeleteAFinishedJob(t *testing.T) {
 	first := startExample(t).advice("transcribe")[0]
+	prints(t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
 	if first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
 		t.Errorf("the first suggestion is %+v", first)
 	}

@@ -58,11 +58,36 @@ func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
 }
 
 // FullAdvice returns the advice of a status with the parts that are too slow to find in every cycle: the queue that a misspelled
-// name stands for, and the values that limits on purchases would need.
+// name stands for, a finished workload that is in the way, and the values that limits on purchases would need.
 func FullAdvice(s *snapshot.Snapshot, status *plan.Status) message.Text {
-	g := s.Gang(status.Gang.GangID())
-	if g == nil || status.Reason != plan.BudgetExceeded && status.Reason != plan.ScalingLimitReached {
+	switch status.Reason {
+	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
+		return message.Sentences(status.Advice, finishedUserOf(s, status.Obstacle.Limit))
+	case plan.BudgetExceeded, plan.ScalingLimitReached:
+		return adviceWithValues(s, status)
+	default:
 		return status.AdviceAmong(s.QueueNames())
+	}
+}
+
+// finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.
+func finishedUserOf(s *snapshot.Snapshot, limit plan.QueueLimit) message.Text {
+	for _, g := range s.Gangs {
+		if limit.Resource != snapshot.GPU || g.End == nil || !g.NonPreemptible || !slices.Contains(s.Path(g.Queue), limit.Queue) {
+			continue
+		}
+		if gpus, _ := heldBy(s, g); gpus > 0 {
+			return message.Format("Deleting the finished %s would free %s", g.Ref().Mention(), snapshot.FormatGPUs(gpus)).Optional()
+		}
+	}
+	return message.Text{}
+}
+
+// adviceWithValues adds to the advice of a status how high the limits on purchases would have to be.
+func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
+	g := s.Gang(status.Gang.GangID())
+	if g == nil {
+		return status.Advice
 	}
 	raises := slices.Concat(whatif.ScalingRaises(s, []*snapshot.Gang{g}), whatif.BudgetRaises(s, g.Queue))
 	if len(raises) == 0 {

@@ -209,7 +209,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
 		return
 	}
-	gpus, hourly := f.heldBy(g)
+	gpus, hourly := heldBy(f.Snapshot, g)
 	if gpus == 0 {
 		return
 	}
@@ -227,7 +227,7 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 
 // checkFinished reports a workload that has finished and whose pods still hold GPUs.
 func (f *finder) checkFinished(g *snapshot.Gang) {
-	gpus, hourly := f.heldBy(g)
+	gpus, hourly := heldBy(f.Snapshot, g)
 	if gpus == 0 {
 		return
 	}
@@ -249,11 +249,11 @@ func (f *finder) checkFinished(g *snapshot.Gang) {
 }
 
 // heldBy returns the thousandths of GPUs that the running pods of a gang hold, and what these pods cost per hour.
-func (f *finder) heldBy(g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) {
+func heldBy(s *snapshot.Snapshot, g *snapshot.Gang) (gpus int64, hourly snapshot.Dollars) {
 	for _, p := range g.Members {
 		if p.Node != "" && !p.Terminating {
 			gpus += p.Request.MilliGPU
-			hourly += f.Snapshot.PodCost(p)
+			hourly += s.PodCost(p)
 		}
 	}
 	return gpus, hourly
