@@ -225,7 +225,7 @@ func (t *observed) addWorkload(s *plan.Status) {
 		Queue:    s.Queue,
 		Reason:   s.Reason,
 		Message:  s.Message,
-		Advice:   s.AdviceAmong(t.forecast.World.Decided().QueueNames()),
+		Advice:   lint.AdviceAmong(t.forecast.World.Decided().QueueNames(), s),
 	}
 	if g := t.forecast.World.Decided().Gang(s.Gang.GangID()); g != nil {
 		added.Priority, added.NonPreemptible = new(g.Priority), g.NonPreemptible

@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // This file puts the remedies for limits into words. Package whatif works out which limits have to be raised, and by how much.
@@ -66,7 +67,7 @@ func FullAdvice(s *snapshot.Snapshot, status *plan.Status) message.Text {
 	case plan.BudgetExceeded, plan.ScalingLimitReached:
 		return adviceWithValues(s, status)
 	default:
-		return status.AdviceAmong(s.QueueNames())
+		return lint.AdviceAmong(s.QueueNames(), status)
 	}
 }
 

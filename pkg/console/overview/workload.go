@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // Workload is a workload as one row of a table.
@@ -80,7 +81,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	g, status, v := in.Snapshot.Gangs[k], in.Plan.Statuses[k], viewer.of(in)
 	w := &WorkloadDetails{Workload: workloadOf(in, v, g, status), Object: g.Ref(), Groups: groupsOf(g)}
 	w.Why = v.renderPast(statusText(status, status.Message))
-	w.Help = v.renderPast(statusText(status, status.AdviceAmong(in.Snapshot.QueueNames())))
+	w.Help = v.renderPast(statusText(status, lint.AdviceAmong(in.Snapshot.QueueNames(), status)))
 	w.When = v.renderPast(in.whenOf(status, w.Workload))
 	w.Considered = v.reader.Details(status.Details)
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil

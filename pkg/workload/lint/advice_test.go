@@ -1,4 +1,4 @@
-package plan_test
+package lint
 
 import (
 	"testing"
@@ -15,7 +15,7 @@ func (r seesAll) Sees(message.Object) bool { return bool(r) }
 func TestSuggestedQueueIsHiddenLikeItsName(t *testing.T) {
 	s := &plan.Status{Reason: plan.QueueNotFound, Queue: "servng", Advice: message.Plain("Create it")}
 	for reader, want := range map[seesAll]string{true: "Did you mean serving? Create it", false: "Create it"} {
-		if got := s.AdviceAmong([]string{"research", "serving"}).For(reader).String(); got != want {
+		if got := AdviceAmong([]string{"research", "serving"}, s).For(reader).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
