@@ -98,6 +98,7 @@ func (d *decision) awaitCloud(u *scaling.Unavailable) facts.Result {
 	d.requeueAt(u.Until())
 	for k := range d.market.Offers { // A node group may help in combination with others, although the result names another obstacle.
 		d.requeueAt(d.market.Offers[k].RetryAt)
+		d.requeueAt(d.market.Offers[k].Until)
 	}
 	return facts.Result{Reason: reasonOfUnavailable(u), Unavailable: u, ETA: u.Until()}
 }

@@ -26,6 +26,11 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
 		// The existing nodes are all that the queue can use.
 		return followedBy(x.NodesText(r), x.exceededLimitText(r))
+	case u.Limit != nil && u.Offer != nil:
+		// The limit may matter only because the cloud does not launch the nodes of a cheaper group.
+		isAvailable := func(f scaling.Refusal) bool { return f.Offer.Unavailable == scaling.Available }
+		refusals := slices.DeleteFunc(x.refusals(r, u.Limit.Group), isAvailable)
+		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(refusals))
 	case u.Limit != nil:
 		return followedBy(fit, x.exceededLimitText(r))
 	case u.Offer != nil:
@@ -156,7 +161,7 @@ func refusalText(r *scaling.Refusal) message.Text {
 	case r.Limit.Kind == scaling.MaxMonthlyCost:
 		return message.Plain("the monthly budget is spent")
 	case r.Limit.Kind == scaling.MaxHourlyCost:
-		return message.Format("%s/h per node exceeds the limit on cost", r.Limit.Group.Price)
+		return message.Format("at %s/h per node, the purchase would exceed %s", r.Limit.Group.Price, Setting(r.Limit))
 	}
 	return message.Format("the purchase would exceed %s", Setting(r.Limit))
 }
