@@ -13,26 +13,39 @@ import (
 // Add places some of the gang's pods, and adds the new nodes that they need to the purchase. If that is not possible, it changes nothing
 // and returns the reason.
 func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
-	return p.AddWith(pods, func(s cluster.Search) (bool, error) { return p.Nodes.Place(pods, s) })
+	b := p.newBuyer(pods)
+	if ok, err := b.add(b.place); ok || err != nil {
+		return nil, err
+	}
+	return b.unavailable(), nil
 }
 
 // AddWith is like Add, but leaves the placement to a function, which may add suppliers of its own to the search.
-func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (bool, error)) (*Unavailable, error) {
-	b := &buyer{Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(), setbacks: map[role]*setback{}}
+func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (bool, error)) error {
+	_, err := p.newBuyer(pods).add(place)
+	return err
+}
+
+func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
+	return &buyer{Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(), setbacks: map[role]*setback{}}
+}
+
+// add runs a placement that the buyer supplies with nodes. If it succeeds, the pods become part of the purchase.
+func (b *buyer) add(place func(cluster.Search) (bool, error)) (bool, error) {
+	p := b.Purchase
 	search := cluster.Search{UpTo: cluster.Purchased, Gang: p.gang, Suppliers: []cluster.Supplier{b}}
 	if p.OwnNodes {
 		search.Accept = func(n *cluster.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
 	}
-	switch ok, err := place(search); {
-	case err != nil:
-		return nil, err
-	case !ok:
-		return b.unavailable(pods), nil
+	if ok, err := place(search); !ok || err != nil {
+		return false, err
 	}
-	p.pods = append(p.pods, pods...)
-	p.Journal.Record(func() { p.pods = p.pods[:len(p.pods)-len(pods)] })
-	return nil, nil
+	p.pods = append(p.pods, b.pods...)
+	p.Journal.Record(func() { p.pods = p.pods[:len(p.pods)-len(b.pods)] })
+	return true, nil
 }
+
+func (b *buyer) place(s cluster.Search) (bool, error) { return b.Nodes.Place(b.pods, s) }
 
 // buyer supplies one placement with new nodes. The placement decides where a node is needed, and the buyer decides
 // which node groups may provide it and what that costs.
@@ -49,6 +62,8 @@ type buyer struct {
 	// why no attempt succeeded.
 	setbacks map[role]*setback
 	stuck    *setback
+	// overrides is true if the buyer gets nodes regardless of limits and back-offs. See hiddenSetback.
+	overrides bool
 }
 
 // choice is an offer with its rank in the order of preference.
@@ -79,6 +94,8 @@ func roleOf(p *snapshot.Pod) role { return role{p.Group, p.Request} }
 type boughtNode struct {
 	role role
 	*choice
+	// overridden is what would have kept a real buyer from getting the node. It is nil if nothing would have.
+	overridden *setback
 }
 
 // choices returns the purchase's offers in all tiers. The last resort is offered only to a running gang that is below its minimum, and
@@ -202,16 +219,25 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *set
 	if next != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: next}, s) {
 		return false, nil
 	}
-	if ok, err := b.mayServe(pods, c.Offer, s, &why.Unavailable); !ok {
+	node, offer := boughtNode{role: roleOf(pods[0]), choice: c}, c.Offer
+	if b.overrides && c.tier == regularTier {
+		why = &setback{Unavailable: Unavailable{Pod: pods[0]}, missing: why.missing}
+		if offer.Unavailable != Available && offer.Template != nil {
+			why.Offer, node.overridden, offer.Unavailable = &c.Offer, why, Available
+		}
+	}
+	if ok, err := b.mayServe(pods, offer, s, &why.Unavailable); !ok {
 		return false, err
 	}
 	if limit := b.Limits.Take(b.queues, c.Group, 1); limit != nil {
-		why.noteLimit(limit, c, b.bought)
-		return false, nil
+		if why.noteLimit(limit, c, b.bought); !b.overrides || c.tier != regularTier {
+			return false, nil
+		}
+		node.overridden = why
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))
 	b.tally(c, 1)
-	b.bought = append(b.bought, boughtNode{roleOf(pods[0]), c})
+	b.bought = append(b.bought, node)
 	b.Journal.Record(func() {
 		b.tally(c, -1)
 		b.bought = b.bought[:len(b.bought)-1]

@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -97,8 +98,11 @@ func (b *buyer) setbackOf(p *snapshot.Pod) *setback {
 }
 
 // unavailable returns why a placement has failed. It reports the setback of the role that stopped the attempt which got furthest.
-func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
-	why := cmp.Or(b.stuck, &setback{Unavailable: Unavailable{Pod: pods[0]}})
+func (b *buyer) unavailable() *Unavailable {
+	why := cmp.Or(b.stuck, &setback{Unavailable: Unavailable{Pod: b.pods[0]}})
+	if !why.mayChange() {
+		why = cmp.Or(b.hiddenSetback(), why)
+	}
 	why.Limit = b.limitFor(why)
 	pod := why.Pod
 	if !b.gang.RequiresDomain() {
@@ -120,6 +124,32 @@ func (b *buyer) unavailable(pods []*snapshot.Pod) *Unavailable {
 		}
 	}
 	return &why.Unavailable
+}
+
+// mayChange reports whether a setback is due to a limit or to the cloud, rather than to what the pods ask for.
+func (why *setback) mayChange() bool { return why.Limit != nil || why.Offer != nil }
+
+// hiddenSetback returns a limit or an unavailable offer without which all pods could be placed, or nil if there is none.
+//
+// The attempt that gets furthest may be a hopeless one. For example, it may place all workers in a zone that has no node for the head,
+// while the only zone that suits both is sold out. The placement is therefore repeated as if every node could be bought.
+func (b *buyer) hiddenSetback() *setback {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(b.setbacks)), (*setback).mayChange) {
+		return nil
+	}
+	defer b.Journal.Rollback(b.Journal.Checkpoint())
+	trial := b.newBuyer(b.pods)
+	trial.overrides = true
+	if ok, _ := trial.add(trial.place); !ok { // An error only means that the status keeps the first reason.
+		return nil
+	}
+	var found *setback
+	for _, n := range trial.bought {
+		if why := n.overridden; why != nil && (found == nil || found.Limit == nil && why.Limit != nil) {
+			found = why
+		}
+	}
+	return found
 }
 
 // limitFor computes a setback's limit again for the status. The result leaves out the nodes that were only tried, and covers all nodes that

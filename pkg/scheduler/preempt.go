@@ -119,7 +119,7 @@ func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item) (victims
 	checkpoint := d.journal.Checkpoint()
 	search := func() {
 		d.journal.Rollback(checkpoint)
-		_, err = p.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+		err = p.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
 			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
 			return victims != nil, err
 		})
