@@ -58,7 +58,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 			return buyAfterResetSteps(l)
 		}
 		advice = x.raiseAdvice(r.Unavailable.Limit)
-		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count) <= l.Allowed {
+		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count+l.OtherNodes) <= l.Allowed {
 			return message.Plain("capmgr buys the nodes when the hourly limit allows it"), advice
 		}
 		return message.Plain("It starts when capacity is free or the limit is raised"), advice

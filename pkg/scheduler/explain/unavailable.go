@@ -19,6 +19,13 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 	if r.Item != nil && r.Item.Gang.SingleZone && snapshot.OneZone.Covers(u.Pod) { // That is why other zones do not help.
 		fit = followedBy(fit, message.Plain("its GPU pods must share a zone"))
 	}
+	if !fit.IsZero() && r.Nodes != nil && r.Nodes.Pod.Group != u.Pod.Group { // The rest of the status is about other pods.
+		one, several := nounOf(r.Item.Gang.Gang, u.Pod.Group)
+		if countOf(r.Item.Pods, u.Pod.Group) > 1 {
+			one = several
+		}
+		fit = fit.Then("capmgr cannot buy nodes for the %s", one)
+	}
 	switch {
 	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.
