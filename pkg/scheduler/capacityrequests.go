@@ -171,17 +171,27 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 }
 
 // abandonPurchase ends a request whose nodes are usable but do not let the gang start. The request fails only if its own nodes are
-// unsuitable. It is simply released if other pods have taken the additional capacity that the gang needs, or if another request of the gang
-// has just failed.
+// unsuitable. It is simply released if other pods have yet to leave the additional capacity that the gang needs, if they have taken that
+// capacity, or if another request of the gang has just failed.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
 	g := d.gangs[b.Gang]
 	isBadLuck := g.HasMinimum || g.PurchaseAttempts <= maxUnluckyPurchases
+	if isBadLuck && d.getsRoom(result.Item) {
+		d.updateRequest(b, plan.RequestReleased, facts.RestIsFreed, nil)
+		return
+	}
 	if d.failed[b.Gang] || result.Nodes == nil || isBadLuck && result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
 		d.updateRequest(b, plan.RequestReleased, facts.RestTaken, nil)
 		return
 	}
 	d.updateRequest(b, plan.RequestFailed, facts.NodesDoNotFit, &result)
 	d.failed[b.Gang] = true
+}
+
+// getsRoom reports whether an item fits on the existing nodes once other pods have terminated or have been evicted. It changes nothing.
+func (d *decision) getsRoom(item *queue.Item) bool {
+	defer d.journal.Rollback(d.journal.Checkpoint())
+	return d.try(item, facts.Result{}, d.evictingFinished(d.awaitTerminating), d.evict).Holds
 }
 
 // maxUnluckyPurchases is how many purchases a gang may make before each further one that does not let it start counts as a failure. The

@@ -54,6 +54,7 @@ const (
 	GangBlocked // This cause comes with a Result.
 	NodesUnused
 	RestTaken
+	RestIsFreed
 	NodesLost
 	DriverFailed
 	TimedOut
