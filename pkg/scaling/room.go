@@ -15,6 +15,8 @@ type Room struct {
 	Freed map[string]bool // Freed has the instances that have to be terminated.
 	// Needed has the existing nodes that the pods will use in addition to the new ones, both by name and by instance ID.
 	Needed map[string]bool
+	// Kept has the instances that could be terminated, but that the pods will use.
+	Kept map[string]bool
 	// IsDoubtful is true if the cloud has refused the last launch of such new nodes.
 	IsDoubtful bool
 }
@@ -163,7 +165,7 @@ func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty
 	if why, err := p.Add(pods); why != nil || err != nil {
 		return Room{}, false
 	}
-	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}, IsDoubtful: len(p.refusedPools()) > 0}
+	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}, Kept: map[string]bool{}, IsDoubtful: len(p.refusedPools()) > 0}
 	for _, c := range p.Nodes.Changes[changes:] {
 		if c.Node != nil {
 			room.Needed[c.Node.Name], room.Needed[c.Node.InstanceID] = true, true
@@ -173,6 +175,7 @@ func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty
 	for _, n := range empty {
 		if room.Needed[n.ID] {
 			p.Limits.countEmpty(n, 1)
+			room.Kept[n.ID] = true
 		}
 	}
 	orders, _ := p.Orders()

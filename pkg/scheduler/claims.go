@@ -158,7 +158,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 			if c == planned && result.OverBudget == nil {
 				d.reserve(item)
 			} else if c <= vacated {
-				d.holdRoom(item)
+				d.outcome(g).AwaitsRoom = d.holdRoom(item)
 			}
 			continue
 		}

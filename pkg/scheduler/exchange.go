@@ -101,17 +101,17 @@ func (d *decision) findRoom(item *queue.Item, victims []*preempt.Victim) (scalin
 	return d.trialPurchase(item.Gang).MakeRoom(item.Pods, nodes)
 }
 
-// holdRoom reserves the nodes that have to be terminated before an item can buy its own. It reports whether there are any, and whether the
-// cloud is expected to deliver the new ones.
+// holdRoom reserves the nodes that have to be terminated before an item can buy its own, and the emptied nodes that it will use. It reports
+// whether any nodes have to be terminated, and the cloud is expected to deliver the new ones.
 func (d *decision) holdRoom(item *queue.Item) bool {
 	room, _ := d.findRoom(item, nil)
-	if len(room.Freed) == 0 {
+	if len(room.Freed)+len(room.Kept) == 0 {
 		return false
 	}
 	for _, n := range d.snapshot.Nodes {
-		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && room.Freed[n.InstanceID] {
+		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && (room.Freed[n.InstanceID] || room.Kept[n.InstanceID]) {
 			d.nodes.Reserve(node, cluster.Reservation{Gang: item.Gang})
 		}
 	}
-	return !room.IsDoubtful
+	return len(room.Freed) > 0 && !room.IsDoubtful
 }

@@ -16,10 +16,13 @@ import (
 func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.Status) {
 	now := x.Snapshot.Now
 	retry, ownDelay := g.VictimsEvictedAt.Add(preempt.RetryPause), g.WaitingSince().Add(g.PreemptionDelay)
-	switch {
+	switch o := x.Outcomes[g]; {
+	case o != nil && o.AwaitsRoom && !r.Holds:
+		s.NextAction, s.Advice = plainSteps("capmgr buys its nodes when the nodes that were emptied for it have been terminated", "")
 	case g.NeverPreempts:
 	case !g.MayPreempt:
 		addNext(s, message.Plain("It preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
+	case now.Before(retry) && r.Holds: // The last attempt has made the room that it was meant to make.
 	case now.Before(retry):
 		if r.Reason == plan.NoNodeFits { // Neither more nodes nor the end of other work may be needed.
 			s.NextAction, s.Advice = message.Text{}, message.Text{}

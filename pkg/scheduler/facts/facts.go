@@ -145,6 +145,9 @@ type Outcome struct {
 	Reservation *plan.Reservation // Reservation is nil if no capacity is reserved for the gang.
 	StartsAfter *gang.Info        // The reserved capacity is enough when this gang has ended. It may be nil.
 	Eviction    *Eviction         // Eviction is the last eviction of its pods in this decision, or nil.
+
+	// AwaitsRoom is true if nodes were emptied for the gang, and count against a scaling limit until they are terminated.
+	AwaitsRoom bool
 }
 
 // Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.
