@@ -2,6 +2,7 @@ package scheduler
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -25,23 +26,49 @@ func (d *decision) orEvict(awaitNodes strategy) strategy {
 		if !found.Holds || found.LaterVictims == nil && (!mayWin || !d.mayStopWork(item)) {
 			return found
 		}
-		prices := prices{d.worthOn(d.nodes.Changes[changes:]), max(0, found.ETA.Sub(d.now))}
+		prices := prices{d.worthOn(d.nodes.Changes[changes:], cluster.Booting), max(0, found.ETA.Sub(d.now))}
 		d.journal.Rollback(checkpoint)
-		choice := facts.Choice{Waiting: prices.ofBoot(item.Request) + d.costOfVictims(item, found.LaterVictims, prices)}
-		if found = d.evict(item); !found.Holds {
-			d.journal.Rollback(checkpoint)
+		evicting := d.evict(item)
+		if d.journal.Rollback(checkpoint); !evicting.Holds {
 			return awaitNodes(item)
 		}
-		d.journal.Rollback(checkpoint)
-		choice.Evicting = d.costOfVictims(item, found.Victims, prices)
-		if choice.Evicting < choice.Waiting {
-			found = d.evict(item)
-		} else {
-			found = awaitNodes(item)
-		}
-		found.Choice = &choice
-		return found
+		return d.choose(item, prices, evicting.Victims, awaitNodes, found.LaterVictims)
 	}
+}
+
+// evictOrExchange is the strategy for an item whose nodes cannot be bought. If evicting would stop a whole gang, it may cost less to evict
+// other work, terminate its nodes and buy different ones. For example, one elastic worker may give way to the node for a head.
+func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
+	checkpoint, changes := d.journal.Checkpoint(), len(d.nodes.Changes)
+	evicting := d.evict(item)
+	if d.market == nil || !slices.ContainsFunc(evicting.Victims, stopsWork) {
+		return evicting
+	}
+	worth := d.worthOn(d.nodes.Changes[changes:], cluster.Free)
+	d.journal.Rollback(checkpoint)
+	why, _ := d.trialPurchase(item.Gang).Add(item.Pods) // The real purchase has already reported any error.
+	if d.journal.Rollback(checkpoint); why == nil || !why.WaitsForRoom() {
+		return d.evict(item)
+	}
+	exchange := d.evictForRoom(why.Limit)
+	exchanging := exchange(item)
+	if d.journal.Rollback(checkpoint); !exchanging.Holds {
+		return d.evict(item)
+	}
+	return d.choose(item, prices{worth, why.Limit.Group.ExpectedBootTime}, evicting.Victims, exchange, exchanging.Victims)
+}
+
+func stopsWork(v *preempt.Victim) bool { return v.Whole && v.Gang.End == nil }
+
+// choose either evicts some victims, or follows a strategy that waits for nodes and needs other victims. It takes the cheaper way.
+func (d *decision) choose(item *queue.Item, p prices, victims []*preempt.Victim, await strategy, others []*preempt.Victim) facts.Result {
+	choice := facts.Choice{Evicting: d.costOfVictims(item, victims, p), Waiting: p.ofBoot(item.Request) + d.costOfVictims(item, others, p)}
+	if choice.Evicting < choice.Waiting {
+		await = d.evict
+	}
+	found := await(item)
+	found.Choice = &choice
+	return found
 }
 
 // prices has what is needed to convert time into dollars.
@@ -70,12 +97,12 @@ func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p 
 	return dollars + scaling.WaitWeight*p.worth(item.Request)*grace.Hours()
 }
 
-// worthOn returns a function that gives the hourly price of some resources. The price is based on the new node with the most GPUs among the
-// placements, and on the largest share of that node that the resources take.
-func (d *decision) worthOn(placed []snapshot.PlannedChange) func(snapshot.Resources) float64 {
+// worthOn returns a function that gives the hourly price of some resources. The price is based on the node with the most GPUs among the
+// placements, and on the largest share of that node that the resources take. Nodes that are available sooner than from do not count.
+func (d *decision) worthOn(placed []snapshot.PlannedChange, from cluster.Availability) func(snapshot.Resources) float64 {
 	var node *snapshot.Node
 	for _, c := range placed {
-		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < cluster.Booting {
+		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < from {
 			continue
 		}
 		if node == nil || c.Node.Allocatable.MilliGPU > node.Allocatable.MilliGPU {
