@@ -26,7 +26,7 @@ func (d *decision) orEvict(awaitNodes strategy) strategy {
 		if !found.Holds || found.LaterVictims == nil && (!mayWin || !d.mayStopWork(item)) {
 			return found
 		}
-		prices := prices{d.worthOn(d.nodes.Changes[changes:], cluster.Booting), max(0, found.ETA.Sub(d.now))}
+		prices := prices{d.worthOn(d.largestNode(d.nodes.Changes[changes:], cluster.Booting)), max(0, found.ETA.Sub(d.now))}
 		d.journal.Rollback(checkpoint)
 		evicting := d.evict(item)
 		if d.journal.Rollback(checkpoint); !evicting.Holds {
@@ -44,7 +44,7 @@ func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
 	if d.market == nil || !slices.ContainsFunc(evicting.Victims, stopsWork) {
 		return evicting
 	}
-	worth := d.worthOn(d.nodes.Changes[changes:], cluster.Free)
+	node := d.largestNode(d.nodes.Changes[changes:], cluster.Free)
 	d.journal.Rollback(checkpoint)
 	why, _ := d.trialPurchase(item.Gang).Add(item.Pods) // The real purchase has already reported any error.
 	if d.journal.Rollback(checkpoint); why == nil || !why.WaitsForRoom() {
@@ -55,7 +55,8 @@ func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
 	if d.journal.Rollback(checkpoint); !exchanging.Holds {
 		return d.evict(item)
 	}
-	return d.choose(item, prices{worth, why.Limit.Group.ExpectedBootTime}, evicting.Victims, exchange, exchanging.Victims)
+	prices := prices{d.worthOn(cmp.Or(node, why.Limit.Group.Template)), why.Limit.Group.ExpectedBootTime}
+	return d.choose(item, prices, evicting.Victims, exchange, exchanging.Victims)
 }
 
 func stopsWork(v *preempt.Victim) bool { return v.Whole && v.Gang.End == nil }
@@ -97,10 +98,9 @@ func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p 
 	return dollars + scaling.WaitWeight*p.worth(item.Request)*grace.Hours()
 }
 
-// worthOn returns a function that gives the hourly price of some resources. The price is based on the node with the most GPUs among the
-// placements, and on the largest share of that node that the resources take. Nodes that are available sooner than from do not count.
-func (d *decision) worthOn(placed []snapshot.PlannedChange, from cluster.Availability) func(snapshot.Resources) float64 {
-	var node *snapshot.Node
+// largestNode returns the node with the most GPUs among some placements, or nil if there is none. Only nodes of a node group count, and
+// only if they are not available sooner than from.
+func (d *decision) largestNode(placed []snapshot.PlannedChange, from cluster.Availability) (node *snapshot.Node) {
 	for _, c := range placed {
 		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < from {
 			continue
@@ -109,6 +109,11 @@ func (d *decision) worthOn(placed []snapshot.PlannedChange, from cluster.Availab
 			node = c.Node
 		}
 	}
+	return node
+}
+
+// worthOn returns a function that gives the hourly price of some resources, based on the largest share of a node that they take.
+func (d *decision) worthOn(node *snapshot.Node) func(snapshot.Resources) float64 {
 	return func(r snapshot.Resources) (dollars float64) {
 		for dim := range snapshot.NumDimensions {
 			if node != nil && dim.Of(node.Allocatable) > 0 {
