@@ -47,16 +47,23 @@ func (x *antiAffinityIndex) beginDecision() { x.current = false }
 func (x *antiAffinityIndex) mayExclude(
 	nodes []*snapshot.Node, pod *corev1.Pod, node *snapshot.Node, changes []snapshot.PlannedChange,
 ) bool {
+	return x.selects(nodes, pod, changes) || !x.hasNode(node) && selectsPod(termsOn(node), pod)
+}
+
+// selects reports whether a term of a bound pod, or of a pod that the decision has placed, selects the pod.
+func (x *antiAffinityIndex) selects(nodes []*snapshot.Node, pod *corev1.Pod, changes []snapshot.PlannedChange) bool {
 	if !x.current {
 		x.updateNodes(nodes)
 	}
-	x.update(changes)
+	if x.update(changes); len(x.bound)+len(x.planned) == 0 {
+		return false
+	}
 	selected, known := x.selected[pod]
 	if !known {
 		selected = selectsPod(x.bound, pod) || selectsPod(x.planned, pod)
 		x.selected[pod] = selected
 	}
-	return selected || !x.hasNode(node) && selectsPod(termsOn(node), pod)
+	return selected
 }
 
 // updateNodes rereads the terms on the nodes that have changed. It relies on the old and the new list being sorted by name.

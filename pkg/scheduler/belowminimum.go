@@ -133,7 +133,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result)
 			})
 		}
 		if !result.Holds {
-			d.queues.PopEquivalent(item)
+			d.popEquivalent(item)
 			continue
 		}
 		result.Victims = []*preempt.Victim{victim}

@@ -64,7 +64,7 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 // when other pods that they depend on have been placed after them.
 func (d *decision) buysInVain(o *facts.Outcome) bool {
 	if o.Purchase == nil || o.Purchase.OwnNodes || o.Purchase.Pods() == nil ||
-		len(d.evictions) == 0 && !slices.ContainsFunc(o.Purchase.Pods(), (*snapshot.Pod).DependsOnOthers) {
+		len(d.evictions) == 0 && !d.nodes.DependsOnOthers(o.Purchase.Pods()...) {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())

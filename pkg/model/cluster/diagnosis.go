@@ -114,7 +114,7 @@ func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 			key.domains[1] = "=" + r.keys[0]
 		}
 	}
-	if p.Class == "" || p.NeedsPerNodeCheck {
+	if p.Class == "" || p.NeedsPerNodeCheck || m.IsAvoided(p) {
 		key.pod = p
 	}
 	if m.DependsOnGang() && s.Gang != nil {

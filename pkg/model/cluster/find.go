@@ -138,6 +138,18 @@ func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.expense(), b.expense()), compareNodes(a.Node, b.Node)) < 0
 }
 
+// IsAvoided reports whether the anti-affinity of other pods may keep one of some pods off nodes. What is found out about such pods says
+// nothing about other pods of their class.
+func (m *Model) IsAvoided(pods ...*snapshot.Pod) bool {
+	labels, ok := m.fit.(LabelReader)
+	return ok && slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return labels.IsAvoided(p, m.Changes) })
+}
+
+// DependsOnOthers reports whether other pods can keep one of some pods off a node that has enough CPU, memory and GPUs for it.
+func (m *Model) DependsOnOthers(pods ...*snapshot.Pod) bool {
+	return slices.ContainsFunc(pods, (*snapshot.Pod).RefersToOthers) || m.IsAvoided(pods...)
+}
+
 // FitsEmpty returns why a pod does not fit an empty node, or "" if it does. It does not check resources. Most such nodes do not exist
 // yet, so terminating pods are treated as already gone.
 func (m *Model) FitsEmpty(p *snapshot.Pod, n *snapshot.Node) (string, error) {

@@ -22,6 +22,13 @@ type Fitter interface {
 	FitsClass(pod *snapshot.Pod, node *snapshot.Node) (reason string)
 }
 
+// LabelReader is implemented by a Fitter that knows the anti-affinity of other pods. That reads a pod's labels, which are not part of its
+// class.
+type LabelReader interface {
+	// IsAvoided reports whether the required anti-affinity of a bound or placed pod may select a pod.
+	IsAvoided(pod *snapshot.Pod, changes []snapshot.PlannedChange) bool
+}
+
 // Availability says how soon capacity can be used. A gang first uses the capacity that is available soonest.
 type Availability int
 

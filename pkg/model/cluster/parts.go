@@ -70,7 +70,7 @@ func (t *part) lacksOnlyRoom() bool {
 	if t.wasRefused && t.constraint == nil && !allAlike(t.pods) {
 		return false
 	}
-	return !t.hadConflict || !slices.ContainsFunc(t.pods, (*snapshot.Pod).DependsOnOthers)
+	return !t.hadConflict || !slices.ContainsFunc(t.pods, (*snapshot.Pod).RefersToOthers)
 }
 
 // equals reports whether two parts have the same number of pods and all of these pods are alike. The order of two such parts makes no

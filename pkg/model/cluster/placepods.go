@@ -52,7 +52,7 @@ func (p *placer) placeFirst(pods []*snapshot.Pod) bool {
 // areInterchangeable reports whether it makes no difference to any pod of the search which of two nodes it gets.
 func (p *placer) areInterchangeable(a, b *Node) bool {
 	return a == b || a.bucket == b.bucket && a.free == b.free && a.terminating == b.terminating &&
-		len(a.shared)+len(b.shared) == 0 && !slices.ContainsFunc(p.pods, (*snapshot.Pod).DependsOnOthers)
+		len(a.shared)+len(b.shared) == 0 && !p.DependsOnOthers(p.pods...)
 }
 
 // placeOnBest places the first of some equal pods on the fullest node that fits, unless another node is cheaper or the pod prefers it.

@@ -32,7 +32,7 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 			continue
 		}
 		// A conflict gives no right to the resources that the pod lacks besides.
-		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && (!p.DependsOnOthers() || s.setOn(p, node).victims == nil) {
+		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && (!s.Nodes.DependsOnOthers(p.Pod) || s.setOn(p, node).victims == nil) {
 			continue
 		}
 		// Queues have no fair share of these, so other queues lose only what they borrow.

@@ -102,7 +102,7 @@ func TestPopEquivalent(t *testing.T) {
 	}
 	tree.Begin(gpus(8))
 	var got []string
-	for _, item := range tree.PopEquivalent(tree.Pop()) {
+	for _, item := range tree.PopEquivalent(tree.Pop(), func(*queue.Item) bool { return false }) {
 		got = append(got, string(item.Gang.ID))
 	}
 	if !slices.Equal(got, []string{"b", "c"}) {
@@ -121,7 +121,7 @@ func TestLongerWaitIsNotEquivalent(t *testing.T) {
 	tree.Account(preempted, 1)
 	tree.Account(waiting, 1)
 	tree.Begin(gpus(8))
-	if skipped := tree.PopEquivalent(tree.Pop()); len(skipped) > 0 {
+	if skipped := tree.PopEquivalent(tree.Pop(), func(*queue.Item) bool { return false }); len(skipped) > 0 {
 		t.Errorf("%s is skipped, although it may evict work that the first gang may not", skipped[0].Gang.ID)
 	}
 }
