@@ -99,6 +99,9 @@ type cluster struct {
 	// violated receives what the checks find.
 	violated   func(p Property, rule, format string, args ...any)
 	activityOf func(name string) Activity
+	// isHopeful assumes what capmgr may assume when it evicts: that warm nodes give way, and that a node group launches nodes unless
+	// capmgr has seen it refuse.
+	isHopeful bool
 
 	nodes   []*node
 	running []*pod
@@ -217,8 +220,9 @@ func (c *cluster) zonesOnOffer(g *simulate.Group) []string {
 	if len(zones) == 0 {
 		zones = []string{g.Zone}
 	}
+	isTrusted := c.isHopeful && !hasJustRefused(c.world.Now)(c.world.Decided().NodeGroup(g.Name))
 	return slices.DeleteFunc(zones, func(zone string) bool {
-		return g.LaunchError != nil || g.ListError != nil || g.Refuses(zone, c.world.Now) ||
+		return g.ListError != nil || !isTrusted && (g.LaunchError != nil || g.Refuses(zone, c.world.Now)) ||
 			g.CapacityType == cloud.Reserved && g.ReservationFor(zone, c.world.Now) == ""
 	})
 }

@@ -154,7 +154,7 @@ func (d *decision) checkEnough(e eviction) {
 		q.pods = e.beneficiary.minimum()
 	}
 	after := *d.cluster // The nodes that the victims leave empty can be terminated to make room within a scaling limit.
-	after.running = q.staying
+	after.running, after.isHopeful = q.staying, true
 	if _, ok := after.place(q); !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
 			"%s still has no place without %s", e.beneficiary, podNames(d.leaving))

@@ -153,7 +153,7 @@ func (c *cluster) keptNodes(all placement) (kept []*node) {
 		isUsed := slices.ContainsFunc(all, func(a assignment) bool { return a.node == n && a.pod.role != nil }) ||
 			slices.ContainsFunc(c.running, func(p *pod) bool { return p.node == n && !c.world.BelongsToNode(p.object) })
 		isProtected := n.object.Annotations["cluster-autoscaler.kubernetes.io/scale-down-disabled"] == "true"
-		if isUsed || isProtected || keepsWarm || !n.isBilled() || !n.usable || max(n.group.Min, int(c.configOf(n.group).MinNodes)) > 0 {
+		if isUsed || isProtected || keepsWarm && !c.isHopeful || !n.isBilled() || !n.usable || max(n.group.Min, int(c.configOf(n.group).MinNodes)) > 0 {
 			kept = append(kept, n)
 		}
 	}
