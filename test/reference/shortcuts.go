@@ -185,6 +185,9 @@ func (x *separator) pod(original *snapshot.Pod) *snapshot.Pod {
 		return p
 	}
 	role := [2]string{cmp.Or(string(p.Gang), p.UID), p.Class}
+	if x.isPerNode && !original.NeedsPerNodeCheck { // The class of such a pod has to cover its labels, which differ between roles.
+		role[1] += " " + p.Group
+	}
 	if x.classes[role] == "" {
 		x.classes[role] = x.newClass()
 	}

@@ -29,6 +29,7 @@ var features = []feature{
 	onWorkload("exclusive-topology", exclusiveTopology, jobSet, leaderWorkerSet),
 	onWorkload("pod-affinity", podAffinity, gangKinds...),
 	onWorkload("pod-anti-affinity", podAntiAffinity, gangKinds...),
+	onWorkload("anti-affinity-to-others", antiAffinityToOthers, allKinds...),
 	onWorkload("topology-spread", topologySpread, gangKinds...),
 	onWorkload("node-selector", nodeSelector, allKinds...),
 	onWorkload("volumes", volumes, allKinds...),

@@ -1,7 +1,9 @@
 package generate
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -101,6 +103,20 @@ func podAntiAffinity(_ *scene, g *gang, d dice) bool {
 		RequiredDuringSchedulingIgnoredDuringExecution: drawTerm(g, d,
 			corev1.LabelHostname, corev1.LabelHostname, rackLabel, corev1.LabelTopologyZone),
 	}
+	return true
+}
+
+// antiAffinityToOthers keeps the workers away from one role of another workload. The pods of that role have no constraints of their own,
+// and differ from others only in their labels.
+func antiAffinityToOthers(s *scene, g *gang, d dice) bool {
+	others := slices.DeleteFunc(slices.Clone(s.gangs), func(o *gang) bool { return o == g })
+	if len(others) == 0 {
+		return false
+	}
+	affinity := g.worker().affinity()
+	affinity.PodAntiAffinity = cmp.Or(affinity.PodAntiAffinity, &corev1.PodAntiAffinity{})
+	terms := &affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+	*terms = append(*terms, drawTerm(oneOf(d, others...), d, corev1.LabelHostname, corev1.LabelHostname, rackLabel)...)
 	return true
 }
 
