@@ -13,7 +13,9 @@ package message
 
 import (
 	"fmt"
+	"slices"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -76,7 +78,25 @@ func sprintf(format string, args []any) Text {
 	if len(args) == 0 && !strings.Contains(format, "%") {
 		return Plain(format)
 	}
+	args = slices.Clone(args)
+	for k, arg := range args {
+		if d, ok := arg.(time.Duration); ok {
+			args[k] = Duration(d)
+		}
+	}
 	return Plain(fmt.Sprintf(format, args...))
+}
+
+// Duration prints a duration as people write it in a configuration, such as 5m or 4h24m. Format prints durations in this way too.
+func Duration(d time.Duration) string {
+	switch text := d.String(); {
+	case d != 0 && d%time.Hour == 0:
+		return strings.TrimSuffix(text, "0m0s")
+	case d != 0 && d%time.Minute == 0:
+		return strings.TrimSuffix(text, "0s")
+	default:
+		return text
+	}
 }
 
 // Join joins the texts that are not empty. If a text is hidden from a reader, so is its separator.

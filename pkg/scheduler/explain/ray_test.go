@@ -39,14 +39,14 @@ func TestWaitingRayWork(t *testing.T) {
 
 func TestIdleRayCluster(t *testing.T) {
 	for want, change := range map[string]func(f *fixture, head, worker *snapshot.Pod){
-		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
-			"It is suspended after 1h0m0s without work.": func(*fixture, *snapshot.Pod, *snapshot.Pod) {},
-		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m0s without work. " +
+		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m without work. " +
+			"It is suspended after 1h without work.": func(*fixture, *snapshot.Pod, *snapshot.Pod) {},
+		"Its workers have been idle since 11:50 UTC. It is scaled down to its minimum after 30m without work. " +
 			"It is not suspended while tasks or actors run on its head. " +
 			"Run \"ray list actors\" to see them. Ray Data leaves some behind.": func(_ *fixture, head, _ *snapshot.Pod) {
 			head.RayNode.IdleSince = time.Time{}
 		},
-		"Its workers have been idle since 11:50 UTC. It is suspended after 1h0m0s without work.": func(f *fixture, _, _ *snapshot.Pod) {
+		"Its workers have been idle since 11:50 UTC. It is suspended after 1h without work.": func(f *fixture, _, _ *snapshot.Pod) {
 			f.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 		},
 		"It is not idle, because its workers are in use.": func(_ *fixture, _, worker *snapshot.Pod) {

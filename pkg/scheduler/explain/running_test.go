@@ -45,11 +45,11 @@ func TestRunningStatus(t *testing.T) {
 		},
 		{
 			func(f *fixture) { f.Ray.IdleTermination.After = 10 * time.Minute },
-			"Running: its pod is scheduled. Ray's autoscaler suspends it after 10m0s without a driver.",
+			"Running: its pod is scheduled. Ray's autoscaler suspends it after 10m without a driver.",
 		},
 		{
 			func(f *fixture) { f.Ray.IdleTermination = snapshot.IdleTermination{After: time.Hour, Deletes: true} },
-			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h0m0s without a driver.",
+			"Running: its pod is scheduled. Ray's autoscaler deletes it after 1h without a driver.",
 		},
 		{
 			func(f *fixture) {

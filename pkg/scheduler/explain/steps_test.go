@@ -28,7 +28,7 @@ func TestReasonsOfSteps(t *testing.T) {
 			ForReplacements([]facts.Result{{Item: &queue.Item{Gang: f.other}}}),
 			"for job/vision/serve (queue team-b), because it runs below its minimum, and there is no capacity for the rest",
 		},
-		{BelowMinimum(f.Info), "because it has been below its minimum for 1m0s and cannot be completed"},
+		{BelowMinimum(f.Info), "because it has been below its minimum for 1m and cannot be completed"},
 		{OverLimit(f.queue, snapshot.GPU), "because queue team-a uses 5 GPUs and is limited to 2 GPUs"},
 		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h, because its pods fit elsewhere"},
 		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
@@ -49,9 +49,9 @@ func TestReasonsOfTerminations(t *testing.T) {
 		Instances: []snapshot.Instance{{ID: "i-1", OrphanOf: "vision/serve-1"}},
 	}}
 	for cause, want := range map[plan.Cause]string{
-		plan.NodeIdle:            "idle for 5m0s",
-		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists, and not registered after 5m0s",
-		plan.NodeNotRegistered:   "not registered within 15m0s of its launch",
+		plan.NodeIdle:            "idle for 5m",
+		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists, and not registered after 5m",
+		plan.NodeNotRegistered:   "not registered within 15m of its launch",
 		plan.NodeUnusable:        "not usable: advertises no GPUs",
 		plan.NodeCordoned:        "cordoned and empty, and work waits for its replacement",
 		plan.NodeGivesWay:        "empty, and it counts against a scaling limit for which work waits",
@@ -70,5 +70,5 @@ func TestReasonOfSuspendingIdleCluster(t *testing.T) {
 	f.Ray.IdleTimeout = 4 * time.Minute
 	steps := []plan.Step{plan.Suspend{Gang: f.Ref(), Mode: snapshot.SuspendedIdle}}
 	SetReasons(f.x.Snapshot, steps)
-	checkWording(t, steps[0].(plan.Suspend).Reason, "idle for 8m0s")
+	checkWording(t, steps[0].(plan.Suspend).Reason, "idle for 8m")
 }
