@@ -147,7 +147,7 @@ func (m *Model) IsAvoided(pods ...*snapshot.Pod) bool {
 
 // DependsOnOthers reports whether other pods can keep one of some pods off a node that has enough CPU, memory and GPUs for it.
 func (m *Model) DependsOnOthers(pods ...*snapshot.Pod) bool {
-	return slices.ContainsFunc(pods, (*snapshot.Pod).RefersToOthers) || m.IsAvoided(pods...)
+	return slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }) || m.IsAvoided(pods...)
 }
 
 // FitsEmpty returns why a pod does not fit an empty node, or "" if it does. It does not check resources. Most such nodes do not exist

@@ -70,7 +70,7 @@ func (t *part) lacksOnlyRoom() bool {
 	if t.wasRefused && t.constraint == nil && !allAlike(t.pods) {
 		return false
 	}
-	return !t.hadConflict || !slices.ContainsFunc(t.pods, (*snapshot.Pod).RefersToOthers)
+	return !t.hadConflict
 }
 
 // equals reports whether two parts have the same number of pods and all of these pods are alike. The order of two such parts makes no
@@ -116,7 +116,11 @@ func without(parts []*part, k int) []*part {
 	return slices.Concat(parts[:k], parts[k+1:])
 }
 
-func isLike(a, b *snapshot.Pod) bool { return a.Class == b.Class && a.Request == b.Request }
+// isLike reports whether two pods of a gang fit the same nodes. Roles may differ in nothing but their labels, which are not part of the
+// class, and which the anti-affinity of other pods may select.
+func isLike(a, b *snapshot.Pod) bool {
+	return a.Class == b.Class && a.Request == b.Request && a.Group == b.Group
+}
 
 func allAlike(pods []*snapshot.Pod) bool {
 	return !slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return !isLike(p, pods[0]) })

@@ -78,7 +78,8 @@ func (p *placer) placePart(t *part) (ok bool) {
 	} else {
 		ok = p.placeInOrder(t.pods) == len(t.pods)
 	}
-	if t.wasRefused, t.hadConflict = p.refusals > refusals, p.conflicts > conflicts; !ok {
+	t.wasRefused, t.hadConflict = p.refusals > refusals, p.conflicts > conflicts && p.DependsOnOthers(t.pods...)
+	if !ok {
 		p.stuck, p.isContested = t, p.isContested || len(p.pods) > 1 && !t.lacksOnlyRoom()
 	}
 	return ok

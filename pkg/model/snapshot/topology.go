@@ -60,9 +60,6 @@ func (p *Pod) Requirement() *TopologyConstraint {
 	return c
 }
 
-// RefersToOthers reports whether this pod's own spec lets other pods keep it off a node that has enough CPU, memory and GPUs for it.
-func (p *Pod) RefersToOthers() bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }
-
 // These constraints cover the GPU pods of a gang. They need no Topology object, and apply in addition to the gang's tree of constraints.
 var (
 	OneZone           = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Required: 1, OnlyGPUPods: true}

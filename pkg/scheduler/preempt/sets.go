@@ -35,7 +35,7 @@ type nodeSets struct {
 }
 
 func (n *nodeSets) areFor(p needyPod) bool {
-	return n != nil && n.pod.Class == p.Class && n.pod.Request == p.Request && n.pod.Topology == p.Topology
+	return n != nil && n.pod.Group == p.Group && n.pod.Class == p.Class && n.pod.Request == p.Request && n.pod.Topology == p.Topology
 }
 
 // replace stores a new set for a node, or removes the node's set if the new one has no victims.
