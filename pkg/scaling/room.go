@@ -108,12 +108,20 @@ func (u *Unavailable) WaitsForRoom() bool { return u.Limit != nil && u.Limit.cou
 //
 // The purchase must be empty, and is only tried out. A later decision buys the nodes.
 func (p *Purchase) MakeRoom(pods []*snapshot.Pod, empty []EmptyNode) (Room, bool) {
+	return p.MakeRoomWith(empty, func() bool {
+		why, err := p.Add(pods)
+		return why == nil && err == nil
+	})
+}
+
+// MakeRoomWith is like MakeRoom, but leaves it to a function to add the pods to the purchase. That function reports whether it succeeded.
+func (p *Purchase) MakeRoomWith(empty []EmptyNode, add func() bool) (Room, bool) {
 	empty = aboveMinimum(empty)
 	// The pods should use the empty nodes that suit them. But a small pod, such as a Ray head, may then hold on to the
 	// very node that has to go, so the second attempt does without them.
 	for _, usesEmpty := range []bool{true, false} {
 		checkpoint := p.Journal.Checkpoint()
-		room, ok := p.tryWithout(pods, empty, usesEmpty)
+		room, ok := p.tryWithout(add, empty, usesEmpty)
 		orders, _ := p.Orders()
 		p.Journal.Rollback(checkpoint)
 		if ok {
@@ -153,7 +161,7 @@ func (p *Purchase) IgnoreBackoffs() bool {
 
 // tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again
 // as the limits allow, so that no node is terminated needlessly. The caller must roll back.
-func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty bool) (Room, bool) {
+func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool) (Room, bool) {
 	nobody := &gang.Info{Gang: &snapshot.Gang{}}
 	for _, n := range empty {
 		p.Limits.countEmpty(n, -1)
@@ -162,7 +170,7 @@ func (p *Purchase) tryWithout(pods []*snapshot.Pod, empty []EmptyNode, usesEmpty
 		}
 	}
 	changes := len(p.Nodes.Changes)
-	if why, err := p.Add(pods); why != nil || err != nil {
+	if !add() {
 		return Room{}, false
 	}
 	room := Room{Freed: map[string]bool{}, Needed: map[string]bool{}, Kept: map[string]bool{}, IsDoubtful: len(p.refusedPools()) > 0}

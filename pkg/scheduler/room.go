@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -16,10 +17,9 @@ import (
 // It makes room for only the first gang that would be helped by terminating nodes. The next gang gets its turn once that gang has bought
 // its nodes.
 func (d *decision) makeRoom() scaling.Room {
-	waiting := d.unavailable()
-	helped, room := d.roomForFirst(waiting)
+	helped, room := d.roomForFirst()
 	if d.buysSpareCapacity() {
-		for _, r := range waiting {
+		for _, r := range d.unavailable() {
 			if r != helped && r.Unavailable.Offer != nil {
 				d.keepRoomFor(r.Item)
 			}
@@ -48,11 +48,16 @@ func (d *decision) skippedFor(g *gang.Info) (items []*queue.Item) {
 	return items
 }
 
-// unavailable returns the results for the items that are waiting because no nodes can be bought for them. Minimums come before elastic
-// units, and both are sorted by priority and then by waiting time.
+// unavailable returns the results for the items that are waiting because no nodes can be bought for them.
 func (d *decision) unavailable() []*facts.Result {
+	return d.waitingResults(func(r *facts.Result) bool { return r.Unavailable != nil })
+}
+
+// waitingResults returns the chosen results for items that have found no capacity. Minimums come before elastic units, and both are sorted
+// by priority and then by waiting time.
+func (d *decision) waitingResults(chosen func(*facts.Result) bool) []*facts.Result {
 	var minimums, units []*facts.Result
-	lacksNodes := func(r *facts.Result) bool { return r.Unavailable != nil && r.Item != nil && !r.Holds && r.MaxGPUs == 0 }
+	lacksNodes := func(r *facts.Result) bool { return r.Item != nil && !r.Holds && r.MaxGPUs == 0 && chosen(r) }
 	for _, o := range d.outcomes {
 		if lacksNodes(&o.Result) {
 			minimums = append(minimums, &o.Result)
@@ -74,8 +79,14 @@ func (d *decision) unavailable() []*facts.Result {
 
 // roomForFirst finds the first waiting item that could buy nodes if empty nodes were terminated. It returns the item's result and the room
 // that the item needs.
-func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling.Room) {
-	limited := slices.DeleteFunc(slices.Clone(waiting), func(r *facts.Result) bool { return !r.Unavailable.WaitsForRoom() })
+func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
+	limited := d.waitingResults(func(r *facts.Result) bool {
+		if r.Unavailable != nil {
+			return r.Unavailable.WaitsForRoom()
+		}
+		// A gang that could evict for its queue's limit may need new nodes as well.
+		return r.Reason == plan.WaitingForQuota && r.Item.Unit == nil && d.mayStopWork(r.Item)
+	})
 	if len(limited) == 0 {
 		return nil, scaling.Room{}
 	}
@@ -94,11 +105,32 @@ func (d *decision) roomForFirst(waiting []*facts.Result) (*facts.Result, scaling
 		if d.outOfBudget() {
 			break
 		}
-		if room, ok := d.trialPurchase(r.Item.Gang).MakeRoom(r.Item.Pods, empty); ok {
+		if room, ok := d.roomFor(r, empty); ok {
 			return r, room
 		}
 	}
 	return nil, scaling.Room{}
+}
+
+// roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or as in buyToEvict.
+func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
+	if r.Unavailable != nil {
+		if room, ok = d.trialPurchase(r.Item.Gang).MakeRoom(r.Item.Pods, empty); ok {
+			return room, true
+		}
+	}
+	if !d.mayStopWork(r.Item) {
+		return room, false
+	}
+	checkpoint, p := d.journal.Checkpoint(), d.trialPurchase(r.Item.Gang)
+	room, _ = p.MakeRoomWith(empty, func() bool {
+		victims, _ := d.victimsBeside(p, r.Item) // The item's own turn has already reported any error.
+		return victims != nil
+	})
+	if len(room.Freed) == 0 { // The limits are not what keeps the item waiting.
+		d.journal.Rollback(checkpoint)
+	}
+	return room, len(room.Freed) > 0
 }
 
 // trialPurchase returns an empty purchase for a gang. The purchase is only tried out, and never made.
