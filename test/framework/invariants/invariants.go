@@ -365,9 +365,11 @@ func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling) er
 			}
 		}
 	}
+	// A queue may exceed maxGPUs on nodes that it has not bought, such as warm ones. That does not keep it from buying nodes without GPUs.
+	buysGPUs := gpus > 0
 	for _, p := range w.pods {
 		g := w.GroupOf(p.Spec.NodeName)
-		if g != nil && !terminated(p) && !reserved[p.Spec.NodeName] &&
+		if buysGPUs && g != nil && !terminated(p) && !reserved[p.Spec.NodeName] &&
 			slices.Contains(w.queueAndAncestors(w.queueOf(p)), queue) {
 			gpus += w.usageOf(p).MilliGPU / 1000
 		}
