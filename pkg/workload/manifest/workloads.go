@@ -167,7 +167,8 @@ func withoutGoTypes(err error, u *unstructured.Unstructured) error {
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	field, want := wrong.Field, ""
+	field := wrong.Field
+	var want string
 	switch wrong.Type.Kind() {
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		want = "a whole number without quotes"
