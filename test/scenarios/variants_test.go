@@ -32,7 +32,8 @@ var variants = map[string]func(scenario string) string{
 		if onlyRayClusters.MatchString(s) {
 			return s
 		}
-		return strings.NewReplacer("rayClusters:", "rayJobs:", "raycluster/", "rayjob/").Replace(s)
+		// The reference does not model RayJobs, so only the expectations and the invariants are checked.
+		return strings.NewReplacer("rayClusters:", "rayJobs:", "raycluster/", "rayjob/", "\njudge\n", "\n").Replace(s)
 	},
 	"below-a-parent": func(s string) string { return queueLists.ReplaceAllStringFunc(s, addRootQueue) },
 	"dra": func(s string) string {
