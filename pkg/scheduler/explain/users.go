@@ -146,6 +146,9 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 		}
 		switch name := x.buyerName(u.Gang, l.Kind); l.Kind {
 		case scaling.MaxHourlyCost: // What another team pays is hidden with its name.
+			if u.Used == l.Used {
+				return message.Format("All of that is for %s", name)
+			}
 			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
 		case scaling.MaxGPUsOfQueue:
 			uses = append(uses, message.Format("%s for %s", snapshot.GPU.Format(u.Used), name))
