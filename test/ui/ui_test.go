@@ -52,7 +52,7 @@ func TestManager(t *testing.T) {
 	pod := createOversizedPod(t, s, p)
 	apply(strings.NewReplacer("name: train", "name: evaluate", "eplicas: 4", "eplicas: 6").Replace(string(raycluster)))
 	p.await(t, "the second RayCluster to wait",
-		`document.getElementById("problems").innerText.includes("Queue team-a uses 4 of 8 GPUs of its limit")`)
+		`document.getElementById("problems").innerText.includes("Queue team-a uses 4 GPUs and is limited to 8 GPUs")`)
 	status, problem, code, err := s.Capmgr(t.Context(), "status", "--manager-address="+address)
 	if err != nil || code != 0 || !strings.Contains(status, pod.Name+" exceeds the limit of queue team-b") {
 		t.Errorf("capmgr status: %v, status %d, %s\n%s", err, code, problem, status)

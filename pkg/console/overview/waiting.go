@@ -141,7 +141,8 @@ func (f *finder) waitForLimit(w waiter) {
 		return
 	}
 	field, queue := "limit", message.Queue(limit.Queue)
-	cause := message.Format("%s uses %s of its limit", queue.Capitalized(), snapshot.GPU.FormatOf(use.Allocated.MilliGPU, limit.Allowed))
+	cause := message.Format("%s uses %s and is limited to %s",
+		queue.Capitalized(), snapshot.GPU.Format(use.Allocated.MilliGPU), snapshot.GPU.Format(limit.Allowed))
 	if limit.IsQuota {
 		field = "quota"
 		cause = message.Format("Non-preemptible workloads use %s of the quota of %s",

@@ -20,7 +20,7 @@ type Incident struct {
 func All() []Incident {
 	return []Incident{
 		{"no-capacity-in-zone", "us-east-1a has no capacity for g5.12xlarge", in(noCapacityInZone)},
-		{"queue-at-limit", "Queue speech uses 8 of 8 GPUs of its limit", in(queueAtLimit)},
+		{"queue-at-limit", "Queue speech uses 8 GPUs and is limited to 8 GPUs", in(queueAtLimit)},
 		{"startup-taint", "keeps the start-up taint node.cilium.io/agent-not-ready", in(startupTaint)},
 		{"webhook-without-certificate", "webhook has no certificate", in(webhookWithoutCertificate)},
 		{"two-schedulers", "default-scheduler also allocates GPUs", in(twoSchedulers)},
