@@ -57,7 +57,7 @@ func (t *table) checkHeader() error {
 	return nil
 }
 
-// headerWarnings returns a warning for each ignored column whose name is almost that of an optional column that the table lacks.
+// headerWarnings returns a warning for each ignored column that looks like a misspelling of a missing optional column.
 func (t *table) headerWarnings() (warnings []string) {
 	// The name vc is so short that unrelated names, such as dc, would count as misspellings.
 	absent := slices.DeleteFunc(slices.Clone(optionalColumns), func(name string) bool { return name == "vc" || slices.Contains(t.header, name) })
