@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -56,11 +57,7 @@ func because(o snapshot.ObjectRef, reason message.Text) message.Text {
 func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 	switch step := step.(type) {
 	case plan.CreateCapacityRequest:
-		buyer := s.WarmOwner(step.Gang)
-		if buyer.IsZero() {
-			buyer = workload(step.Gang)
-		}
-		r := recordAbout(step.Gang, "launch/"+step.Request, message.Format("Requested %s for %s", step.Nodes(), buyer))
+		r := recordAbout(step.Gang, "launch/"+step.Request, message.Format("Requested %s %s", step.Nodes(), purposeOf(s, step)))
 		r.hourly = step.HourlyCost
 		return r
 	case plan.UpdateCapacityRequest:
@@ -97,6 +94,24 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 		return r
 	}
 	return record{}
+}
+
+// purposeOf says why nodes are bought. It completes the sentence "Requested 2 x g5-xlarge".
+func purposeOf(s *snapshot.Snapshot, step plan.CreateCapacityRequest) message.Text {
+	buyer := step.Gang
+	isSpare := func(b snapshot.Buffer) bool { return b.IsDefault() && b.ID == buyer.GangID() }
+	switch owner := s.WarmOwner(buyer); {
+	case !owner.IsZero() && buyer.Kind == v1alpha1.QueueKind:
+		return message.Format("to maintain the minGPUs of %s", owner)
+	case !owner.IsZero():
+		return message.Format("to maintain the minNodes of %s", owner)
+	case slices.ContainsFunc(s.Buffers, isSpare):
+		return message.Format("as spare GPUs for %s, because workloads keep arriving", message.Queue(step.Queue))
+	case buyer.Kind == v1alpha1.BufferKind: // A buffer has no page, so its name is not a link.
+		name := message.Private(buyer.Namespace, message.Format("CapacityBuffer %s/%s", buyer.Namespace, buyer.Name))
+		return message.Format("as spare capacity for %s", name.Or(message.Plain("a CapacityBuffer of another namespace")))
+	}
+	return message.Format("for %s", workload(buyer))
 }
 
 func evictionRecord(step plan.Evict) record {
