@@ -50,7 +50,25 @@ func (r record) changing(subject string) record {
 
 // because returns the reason of a step as a suffix for a sentence. Only users of the workload's namespace may read it.
 func because(o snapshot.ObjectRef, reason message.Text) message.Text {
+	if reason.IsZero() {
+		return reason
+	}
 	return message.Private(o.Namespace, message.Format(": %s", reason))
+}
+
+// evictedBecause is like because, for a reason that completes the phrase "evicted <reason>". Readers who may not see the victim only learn
+// who gets its capacity.
+func evictedBecause(victim, beneficiary snapshot.ObjectRef, reason message.Text) message.Text {
+	var forOthers message.Text
+	if beneficiary.UID != "" {
+		forOthers = message.Format(" for %s", workload(beneficiary))
+	}
+	if reason.IsZero() {
+		return forOthers
+	}
+	// The inner Or accepts placeholders in the reason. Without it, the victim's users would lose the whole reason if it names a workload
+	// that they may not see.
+	return message.Private(victim.Namespace, message.Format(" %s", reason.Or(reason))).Or(forOthers)
 }
 
 // recordOf describes a step for people. The text is empty for steps that are mere bookkeeping.
@@ -71,16 +89,13 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 	case plan.Evict:
 		return evictionRecord(step)
 	case plan.Suspend:
-		if step.Beneficiary.UID == "" { // A preemption is recorded by the eviction of its pods instead.
-			text := message.Format("Suspended %s%s", workload(step.Object), because(step.Object, step.Reason))
-			return recordAbout(step.Object, "suspend", text).changing(step.Object.UID)
-		}
+		return suspensionRecord(step)
 	case plan.Resume:
-		return recordAbout(step.Object, "resume", message.Format("Resumed %s", workload(step.Object))).changing(step.Object.UID)
+		text := message.Format("Resumed %s: capacity is available", workload(step.Object))
+		return recordAbout(step.Object, "resume", text).changing(step.Object.UID)
 	case plan.ResizeWorkerGroup:
 		if step.From != step.To {
-			text := message.Format("Scaled %s from %d to %s", workload(step.Cluster), step.From, plan.Count(step.To, "worker"))
-			return recordAbout(step.Cluster, fmt.Sprintf("resize/%d/%d", step.From, step.To), text).changing(step.Cluster.UID + "/" + step.Name)
+			return resizeRecord(step)
 		}
 	case plan.TerminateNode:
 		r := record{
@@ -114,15 +129,42 @@ func purposeOf(s *snapshot.Snapshot, step plan.CreateCapacityRequest) message.Te
 	return message.Format("for %s", workload(buyer))
 }
 
+func suspensionRecord(step plan.Suspend) record {
+	isForOthers := step.Beneficiary.UID != ""
+	if isForOthers && step.Mode != snapshot.SuspendedIdle {
+		return record{} // A preemption is recorded by the eviction of its pods. An idle workload is suspended without an eviction.
+	}
+	why := because(step.Object, step.Reason)
+	if isForOthers || step.Mode == snapshot.SuspendedByPreemption {
+		why = evictedBecause(step.Object, step.Beneficiary, step.Reason)
+	}
+	r := recordAbout(step.Object, "suspend", message.Format("Suspended %s%s", workload(step.Object), why))
+	if isForOthers {
+		r.about = append(r.about, step.Beneficiary.Object())
+	}
+	return r.changing(step.Object.UID)
+}
+
+func resizeRecord(step plan.ResizeWorkerGroup) record {
+	why := because(step.Cluster, step.Reason)
+	if len(step.Beneficiaries) > 0 {
+		why = message.Format(" for %s", workload(step.Beneficiaries[0]))
+	}
+	if others := len(step.Beneficiaries) - 1; others > 0 {
+		why = message.Format("%s and %s", why, plan.Count(others, "other workload"))
+	}
+	text := message.Format("Scaled %s from %d to %s%s", workload(step.Cluster), step.From, plan.Count(step.To, "worker"), why)
+	return recordAbout(step.Cluster, fmt.Sprintf("resize/%d/%d", step.From, step.To), text).changing(step.Cluster.UID + "/" + step.Name)
+}
+
 func evictionRecord(step plan.Evict) record {
 	what := workload(step.Gang)
 	if !step.Whole {
 		what = message.Format("%s of %s", plan.Count(len(step.Pods), "pod"), what)
 	}
 	r := recordAbout(step.Gang, "evict/"+string(step.Gang.GangID())+step.Pods[0].UID,
-		message.Format("Evicted %s%s", what, because(step.Gang, step.Reason)))
+		message.Format("Evicted %s%s", what, evictedBecause(step.Gang, step.Beneficiary, step.Reason)))
 	if step.Beneficiary.UID != "" {
-		r.text = message.Format("Evicted %s for %s", what, workload(step.Beneficiary))
 		r.about = append(r.about, step.Beneficiary.Object())
 	}
 	return r

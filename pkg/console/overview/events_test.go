@@ -5,6 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/framework/incidents"
@@ -18,6 +19,10 @@ func record(in overview.Input, viewer overview.Viewer, steps ...plan.Step) strin
 		return events[0].Text.String()
 	}
 	return ""
+}
+
+func userOf(namespace string) overview.Viewer {
+	return overview.Viewer{Namespaces: func(other string) bool { return other == namespace }}
 }
 
 func TestPurchasesNameTheirCause(t *testing.T) {
@@ -45,6 +50,42 @@ func TestPurchasesNameTheirCause(t *testing.T) {
 		}
 		if got, want := record(in, test.viewer, step), "Requested 2 x g5 "+test.want; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestChangesToWorkloadsNameTheirCause(t *testing.T) {
+	tune := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "vision", Name: "tune", UID: "1"}
+	chat := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "speech", Name: "chat", UID: "2"}
+	finished := plan.Evict{
+		Gang: tune, Whole: true, Pods: []plan.PodRef{{UID: "p"}}, Beneficiary: chat,
+		Reason: message.Format("because it has finished and %s needs the capacity", chat.Mention()),
+	}
+	idle := plan.Suspend{
+		Object: tune, Mode: snapshot.SuspendedIdle, Beneficiary: chat,
+		Reason: message.Format("because its GPUs are idle and %s needs them", chat.Mention()),
+	}
+	shrunk := plan.ResizeWorkerGroup{Cluster: tune, From: 6, To: 4, Reason: message.Plain("the cluster has been idle for 10m")}
+	preempted := plan.ResizeWorkerGroup{
+		Cluster: tune, From: 6, To: 4, Beneficiaries: []snapshot.ObjectRef{chat}, Reason: message.Format("for %s", chat.Mention()),
+	}
+	for _, test := range []struct {
+		step   plan.Step
+		viewer overview.Viewer
+		want   string
+	}{
+		{finished, everything(), "Evicted tune because it has finished and raycluster/speech/chat needs the capacity"},
+		{finished, userOf("vision"), "Evicted tune because it has finished and a workload of another namespace needs the capacity"},
+		{finished, userOf("speech"), "Evicted a workload of another namespace for chat"},
+		{idle, everything(), "Suspended tune because its GPUs are idle and raycluster/speech/chat needs them"},
+		{idle, userOf("speech"), "Suspended a workload of another namespace for chat"},
+		{shrunk, everything(), "Scaled tune from 6 to 4 workers: the cluster has been idle for 10m"},
+		{preempted, userOf("vision"), "Scaled tune from 6 to 4 workers for a workload of another namespace"},
+		{plan.ResizeWorkerGroup{Cluster: tune, From: 4, To: 6}, everything(), "Scaled tune from 4 to 6 workers"},
+		{plan.Resume{Object: tune}, everything(), "Resumed tune: capacity is available"},
+	} {
+		if got := record(incidents.Healthy(), test.viewer, test.step); got != test.want {
+			t.Errorf("got %q, want %q", got, test.want)
 		}
 	}
 }
