@@ -1,7 +1,9 @@
 package overview_test
 
 import (
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
@@ -86,6 +88,38 @@ func TestChangesToWorkloadsNameTheirCause(t *testing.T) {
 	} {
 		if got := record(incidents.Healthy(), test.viewer, test.step); got != test.want {
 			t.Errorf("got %q, want %q", got, test.want)
+		}
+	}
+}
+
+// Consolidation only empties a node, and a later plan terminates the node because it is idle.
+func TestTerminationNamesConsolidation(t *testing.T) {
+	const idle = "idle for 5m"
+	for name, test := range map[string]struct {
+		restarts, isUsedAgain bool
+		want                  string
+	}{
+		"consolidated":           {want: idle + ", after capmgr moved its pods to other nodes to save money"},
+		"used again":             {isUsedAgain: true, want: idle},
+		"restarted on new nodes": {restarts: true, want: idle},
+	} {
+		in := incidents.Healthy()
+		g := in.Snapshot.Gangs[slices.IndexFunc(in.Snapshot.Gangs, func(g *snapshot.Gang) bool { return g.Members[0].Node != "" })]
+		pod := g.Members[0]
+		node := in.Snapshot.Node(pod.Node)
+		if test.restarts {
+			g.BelowMinimumSince = in.Snapshot.Now
+		}
+		record(in, everything(), plan.Evict{Gang: g.Ref(), Pods: []plan.PodRef{plan.RefOfPod(pod)}, Relocates: true})
+		in.Snapshot.Now = in.Snapshot.Now.Add(5 * time.Minute)
+		if test.isUsedAgain {
+			record(in, everything())
+		}
+		node.Pods = nil
+		step := plan.TerminateNode{Instance: "i-1", Node: node.Name, Cause: plan.NodeIdle, Reason: message.Plain(idle)}
+		got := record(in, everything(), step)
+		if want := "Terminated " + node.Name + ": " + test.want; got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}
 }

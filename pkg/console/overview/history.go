@@ -37,6 +37,8 @@ type History struct {
 	records []record
 	// changes has the step that was last planned for each subject within the retryWindow.
 	changes map[string]record
+	// consolidations has the nodes that were emptied to save money and have not been terminated yet.
+	consolidations consolidations
 	// seen has the time at which each current problem was first seen, by its ID.
 	seen map[string]time.Time
 	// healthySince is zero while a problem needs attention.
@@ -50,12 +52,13 @@ type History struct {
 func (h *History) Add(in Input) {
 	now := in.Snapshot.Now
 	if h.started.IsZero() {
-		h.started, h.changes = now, map[string]record{}
+		h.started, h.changes, h.consolidations = now, map[string]record{}, consolidations{}
 		h.restore(in)
 	}
 	maps.DeleteFunc(h.changes, func(_ string, r record) bool { return now.Sub(r.time) > retryWindow })
+	h.consolidations.forgetUsedNodes(in.Snapshot)
 	for _, step := range in.Plan.Steps {
-		if r := recordOf(in.Snapshot, step); !r.text.IsZero() {
+		if r := recordOf(in.Snapshot, h.consolidations.follow(in.Snapshot, step)); !r.text.IsZero() {
 			r.time = now
 			h.add(r)
 		}
@@ -69,7 +72,7 @@ func (h *History) Add(in Input) {
 // Clone returns a copy of the history that later cycles do not change. The copy can share the slices, because cycles only append to them.
 func (h *History) Clone() *History {
 	out := *h
-	out.samples, out.changes = maps.Clone(h.samples), maps.Clone(h.changes)
+	out.samples, out.changes, out.consolidations = maps.Clone(h.samples), maps.Clone(h.changes), maps.Clone(h.consolidations)
 	return &out
 }
 
