@@ -39,6 +39,45 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 	r.saved.Admission = a
 }
 
+// setMayRunUntil keeps a gang that moves to a queue with a maximum runtime from being stopped before its owner has been warned. A move
+// never adds to the time that the gang had left in its former queue, because a user could otherwise avoid the maximum by moving the gang
+// back and forth.
+func (r *gangRecord) setMayRunUntil(g *snapshot.Gang, s *snapshot.Snapshot) {
+	g.MayRunUntil = r.saved.MayRunUntil
+	if !r.movesToMaxRuntime(g, s) {
+		return
+	}
+	until := s.Now.Add(snapshot.ReclaimNotice)
+	if former := s.Queue(r.saved.Admission.Queue); former != nil {
+		if end := former.IdlePolicy.RunsUntil(g); !end.IsZero() && end.Before(until) {
+			until = end
+		}
+	}
+	g.MayRunUntil = until
+}
+
+// movesToMaxRuntime reports whether the labels of a running gang ask for another queue, and that queue has a maximum runtime.
+func (r *gangRecord) movesToMaxRuntime(g *snapshot.Gang, s *snapshot.Snapshot) bool {
+	if a := r.saved.Admission; a == (snapshot.Admission{}) || a.Queue == g.Queue {
+		return false
+	}
+	q := s.Queue(g.Queue)
+	return q != nil && q.IdlePolicy.MaxRuntime > 0
+}
+
+// recheckMovingGangs makes a snapshot convert the gangs again that are waiting to move to a queue with a maximum runtime. Any decision
+// may accept such a move, so the time for the warning has to count from the time of each snapshot, and not from the change of the label.
+func (all *gangRecords) recheckMovingGangs(s *snapshot.Snapshot) {
+	for id, r := range all.toSave {
+		if r.saved.Admission == (snapshot.Admission{}) {
+			continue
+		}
+		if g := all.last.gang(string(id)); g != nil && r.movesToMaxRuntime(g, s) {
+			all.tracker.fireAtOnce(gangTimer(id))
+		}
+	}
+}
+
 // RightsOf returns the value of RightsWhenBoundAnnotation for a gang. It returns "" if the gang's queue and priority may change without a
 // check.
 func RightsOf(g *snapshot.Gang) string {
@@ -106,6 +145,11 @@ func (h *history) RecordReadmitted(gangs []snapshot.GangID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, id := range gangs {
-		h.records.update(id, func(r *gangRecord) { r.saved.Admission, r.saved.Readmitted = snapshot.Admission{}, true })
+		h.records.update(id, func(r *gangRecord) {
+			r.saved.Admission, r.saved.Readmitted = snapshot.Admission{}, true
+			if g := h.records.last.gang(string(id)); g != nil {
+				r.saved.MayRunUntil = g.MayRunUntil
+			}
+		})
 	}
 }

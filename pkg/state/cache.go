@@ -102,6 +102,7 @@ func (c *Cache) advance(now time.Time) {
 	c.queueCache.addTo(s)
 	c.deviceCache.addTo(s)
 	c.gpuCache.updateLeastMemory()
+	c.history.records.recheckMovingGangs(s)
 	c.fireTimers(now)
 
 	// Converting a gang also converts its pods, which marks their nodes as changed.

@@ -78,6 +78,7 @@ func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 func (r *gangRecord) endRun() {
 	r.minimum, r.wasComplete = nil, false
 	r.saved.BelowMinimumSince, r.saved.PartlyBound, r.saved.Readmitted = time.Time{}, false, false
+	r.saved.MayRunUntil = time.Time{}
 }
 
 // belowMinimumSince returns the time from which a gang counts as being below its minimum. before is the previous answer, or zero. The time

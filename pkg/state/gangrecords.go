@@ -122,8 +122,8 @@ func (all *gangRecords) isFinishing(id snapshot.GangID, hasSucceededPod bool) (f
 const resumeTimeout = 2 * time.Minute
 
 // complete adds to a newly converted gang what its record says, and records what has changed about the gang.
-func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, now time.Time) {
-	timer, before := gangTimer(g.ID), all.last.gang(string(g.ID))
+func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, s *snapshot.Snapshot) {
+	timer, before, now := gangTimer(g.ID), all.last.gang(string(g.ID)), s.Now
 	all.tracker.timers.Remove(timer)
 	isBefore := func(deadline time.Time) bool { return all.tracker.isBefore(now, deadline, timer) }
 	if !g.ExpectedUntil.IsZero() {
@@ -147,6 +147,7 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, now t
 		r.setRecentPreemptions(g, isBefore)
 		r.observeAdmission(g, before, defaults, now)
 		r.setMinimum(g, now)
+		r.setMayRunUntil(g, s)
 		r.setWaitingSince(g, before, now)
 	})
 }

@@ -365,6 +365,6 @@ func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	g.Queue = cmp.Or(g.Queue, b.defaultQueues.current)
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
-	b.records.complete(g, b.defaultQueues, b.snapshot.Now)
+	b.records.complete(g, b.defaultQueues, b.snapshot)
 	g.Restartable = !g.BelowMinimumSince.IsZero() && b.isRestartable(g)
 }

@@ -30,6 +30,8 @@ type SavedGang struct {
 	PartlyBound bool `json:"partlyBound,omitempty"`
 	// Readmitted is true if a decision has accepted labels that differ from those with which the gang was bound.
 	Readmitted bool `json:"readmitted,omitempty"`
+	// MayRunUntil is the field of the same name in snapshot.GangHistory, as it was when the gang's new labels were accepted.
+	MayRunUntil time.Time `json:"mayRunUntil,omitzero"`
 	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
 	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`

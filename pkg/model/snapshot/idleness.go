@@ -90,7 +90,7 @@ func (p IdlePolicy) ReclaimAt(idle Idleness) time.Time {
 }
 
 // RunsUntil returns when a gang reaches the maximum runtime, or zero if no maximum applies to it. The runtime is measured from the start of
-// its oldest pod.
+// its oldest pod. If the policy is new, or the gang is new in the queue, the result leaves enough time for a warning.
 func (p IdlePolicy) RunsUntil(g *Gang) time.Time {
 	if p.MaxRuntime == 0 || g.Serves() {
 		return time.Time{}
@@ -104,7 +104,7 @@ func (p IdlePolicy) RunsUntil(g *Gang) time.Time {
 	if started.IsZero() {
 		return started
 	}
-	return later(started.Add(p.MaxRuntime), p.Since.Add(ReclaimNotice))
+	return later(started.Add(p.MaxRuntime), later(p.Since.Add(ReclaimNotice), g.MayRunUntil))
 }
 
 func later(a, b time.Time) time.Time {

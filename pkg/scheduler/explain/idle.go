@@ -1,6 +1,8 @@
 package explain
 
 import (
+	"time"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -25,12 +27,12 @@ func warn(s *plan.Status, reason string, warning message.Text) {
 // addIdlePolicy warns the owner of a running gang of what the policy of its queue is about to do.
 func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	policy, now := x.Queues.Of(g.Queue).IdlePolicy, x.Snapshot.Now
-	if until := policy.RunsUntil(g.Gang); !until.IsZero() && !now.Before(until.Add(-snapshot.ReclaimNotice)) {
-		outcome := "it is suspended on " + date(until)
-		if g.Ray.Suspendable.UID == "" {
-			outcome = "please end it by " + date(until) + ", because capmgr cannot suspend it"
-		}
-		warn(s, MaxRuntime, message.Format("%s allows a runtime of %s, so %s", message.Queue(g.Queue), policy.MaxRuntime, outcome))
+	switch until := policy.RunsUntil(g.Gang); {
+	case until.IsZero():
+	case !now.Before(until.Add(-snapshot.ReclaimNotice)):
+		warn(s, MaxRuntime, maxRuntimeText(g, policy, until))
+	case !g.MayRunUntil.IsZero() && x.NotReadmitted[g.ID] == nil: // The user who has moved the gang may not know the new queue's policy.
+		s.Message = followedBy(s.Message, maxRuntimeText(g, policy, until))
 	}
 	idle := g.Idleness()
 	if at := policy.ReportAt(idle); !at.IsZero() && !now.Before(at) {
@@ -39,6 +41,15 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	} else if len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now) {
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}
+}
+
+// maxRuntimeText says what happens to a gang when it reaches the maximum runtime of its queue.
+func maxRuntimeText(g *gang.Info, policy snapshot.IdlePolicy, until time.Time) message.Text {
+	outcome := "it is suspended on " + date(until)
+	if g.Ray.Suspendable.UID == "" {
+		outcome = "please end it by " + date(until) + ", because capmgr cannot suspend it"
+	}
+	return message.Format("%s allows a runtime of %s, so %s", message.Queue(g.Queue), policy.MaxRuntime, outcome)
 }
 
 // reclaimText says what happens to an idle gang, and when. It is empty if nothing does.
