@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
@@ -48,10 +47,6 @@ func (d *decision) claimOf(g *gang.Info) claim {
 		return planned
 	}
 	return unclaimed
-}
-
-func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
-	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
 }
 
 // scheduleClaims gives gangs the capacity that they have a claim to. They get anything beyond that when it is their queue's turn. It also
@@ -185,85 +180,6 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 		return facts.Result{}
 	}
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
-}
-
-// onDestinations returns a strategy that places the replacements for relocated pods on the nodes that were planned for them. On other
-// nodes, they might be in the way of the gang that they were moved for, or keep another empty node alive, and would be moved again.
-func (d *decision) onDestinations(upTo cluster.Availability, reason plan.Reason) strategy {
-	return func(item *queue.Item) facts.Result {
-		return d.place(item, cluster.Search{UpTo: upTo, Accept: func(n *cluster.Node) bool {
-			return slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
-				return belongsTo(item.Gang, r) && slices.Contains(r.Destinations, n.Name)
-			})
-		}}, reason)
-	}
-}
-
-// useElsewhere places the replacements for relocated pods on free capacity, except on the nodes that the relocated pods have left.
-func (d *decision) useElsewhere(item *queue.Item) facts.Result {
-	return d.useOnly(item, d.elsewhere(item.Gang))
-}
-
-// awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
-func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
-	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
-	return d.place(item, search, plan.WaitingForPreemption)
-}
-
-// elsewhere returns a filter that accepts all nodes except the ones that a relocated gang has left to make room for others.
-func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
-	return func(n *cluster.Node) bool {
-		return !slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
-			return belongsTo(g, r) && leaves(r, n)
-		})
-	}
-}
-
-// leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
-// the same node.
-func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
-	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
-}
-
-// holdForRelocated holds capacity for pods that were evicted because they fit elsewhere, until their replacements exist.
-func (d *decision) holdForRelocated() {
-	for _, r := range d.snapshot.Relocations {
-		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
-		pods := r.Pods
-		if k >= 0 {
-			pods = d.awaitingRestart(d.ordered[k], r)
-		}
-		elsewhere := cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool {
-			return slices.Contains(r.Destinations, n.Name) || len(r.Destinations) == 0 && !leaves(r, n)
-		}}
-		for _, p := range pods {
-			replacement := *p
-			replacement.Node, replacement.Terminating = "", false
-			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
-				break // The error is reported when the gang itself is scheduled.
-			}
-		}
-	}
-}
-
-// awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
-// until its old pods are gone and all new ones exist. Old pods stand in for the ones that have not been created yet.
-func (d *decision) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
-	if g.HasMinimum || len(g.Running) > 0 || d.outcome(g).Result.Holds {
-		return nil
-	}
-	blocked := d.blocked(d.nextItem(g))
-	if blocked == nil || blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods {
-		return nil
-	}
-	pods, lacking := slices.Clone(g.Missing), maps.Clone(g.NotCreated)
-	for _, p := range r.Pods {
-		if lacking[p.Group] > 0 {
-			lacking[p.Group]--
-			pods = append(pods, p)
-		}
-	}
-	return pods
 }
 
 // wanted reports whether an elastic unit should be scheduled now. Workers are skipped if their group is not supposed to have that many, or

@@ -7,7 +7,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -20,12 +19,10 @@ type hold struct {
 	pods []*snapshot.Pod
 	// upTo is the latest availability that the pods may be moved to.
 	upTo cluster.Availability
-	// accept limits the nodes that the pods may be moved to, unless it is nil.
-	accept func(*cluster.Node) bool
 }
 
 func (h hold) search() cluster.Search {
-	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Accept: h.accept}
+	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang}
 }
 
 // maxRearrangedPods limits how many pods are placed again in order to save a purchase or an eviction.
@@ -61,20 +58,16 @@ func areFew(holds []hold) bool {
 	return true
 }
 
-// movableHolds returns the holds whose pods may be placed again, or nil if they are too many. Pods that are being relocated keep the nodes
-// that were planned for them.
+// movableHolds returns the holds whose pods may be placed again, or nil if they are too many. They include the victims that this decision
+// moves to other nodes.
 func (d *decision) movableHolds() []hold {
 	if !areFew(d.holds) {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(d.holds), func(h hold) bool { return d.claimOf(h.item.Gang) == relocated })
-}
-
-// holdsOfMoved returns holds for the victims that this decision moves to other nodes, apart from one, which may be nil.
-func (d *decision) holdsOfMoved(except *preempt.Victim) (holds []hold) {
+	holds := slices.Clone(d.holds)
 	for _, e := range d.evictions {
-		if e.Relocates && e.Successors == nil && e.Victim != except {
-			holds = append(holds, hold{&queue.Item{Gang: e.Gang}, e.Pods, cluster.Terminating, e.MayMoveTo})
+		if e.Relocates && e.Successors == nil {
+			holds = append(holds, hold{&queue.Item{Gang: e.Gang}, e.Pods, cluster.Terminating})
 		}
 	}
 	return holds

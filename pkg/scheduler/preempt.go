@@ -322,14 +322,14 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	return steps
 }
 
-// destinationsOf returns the nodes on which the decision has placed the pods of a victim that it moves.
-func (d *decision) destinationsOf(e facts.Eviction) (names []string) {
+// destinationsOf returns where the decision has placed the pods of a victim that it moves.
+func (d *decision) destinationsOf(e facts.Eviction) (places []snapshot.Destination) {
 	for _, p := range slices.Concat(e.Pods, e.Successors) {
-		if n := d.nodes.NodeOf(p); n != nil && !slices.Contains(names, n.Name) {
-			names = append(names, n.Name)
+		if n := d.nodes.NodeOf(p); n != nil {
+			places = append(places, snapshot.Destination{Group: p.Group, Node: n.Name})
 		}
 	}
-	return names
+	return places
 }
 
 // preemptionDelay returns how long a gang waits for nodes before it evicts others, or 0 if its queue sets no delay.

@@ -13,11 +13,7 @@ import (
 // spareVictims takes back evictions that other evictions have made unnecessary. For example, a large victim of one gang may also leave
 // enough capacity for the gangs that were scheduled before it.
 func (d *decision) spareVictims() {
-	if len(d.evictions) < 2 {
-		return
-	}
-	waiting := d.movableHolds()
-	if len(waiting) < 2 {
+	if len(d.evictions) < 2 || len(d.holds) < 2 || !areFew(d.holds) {
 		return
 	}
 	// The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come first.
@@ -25,6 +21,7 @@ func (d *decision) spareVictims() {
 	parts := slices.DeleteFunc(slices.Clone(d.evictions), func(e facts.Eviction) bool { return e.Whole })
 	for _, e := range append(whole, parts...) {
 		checkpoint := d.journal.Checkpoint()
+		waiting := slices.DeleteFunc(d.movableHolds(), func(h hold) bool { return h.pods[0] == e.Pods[0] })
 		if e.Item == nil || !d.canDoWithout(e, waiting) {
 			d.journal.Rollback(checkpoint)
 			continue
@@ -46,7 +43,6 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 	if stopsAnyway || !e.Relocates && d.queues.Exceeded(e.Gang, e.Request, queue.Allocated) != nil {
 		return false
 	}
-	waiting = slices.Concat(waiting, d.holdsOfMoved(e.Victim))
 	d.release(waiting)
 	if e.Relocates {
 		d.preemption.Stay(e.Victim)
@@ -68,8 +64,7 @@ func (d *decision) buysInVain(o *facts.Outcome) bool {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	holds := slices.Concat(d.movableHolds(), d.holdsOfMoved(nil),
-		[]hold{{item: &queue.Item{Gang: o.Info}, pods: o.Purchase.Pods(), upTo: cluster.Booting}})
+	holds := append(d.movableHolds(), hold{&queue.Item{Gang: o.Info}, o.Purchase.Pods(), cluster.Booting})
 	d.release(holds)
 	return d.placeTogether(holds)
 }

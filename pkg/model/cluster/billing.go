@@ -28,6 +28,9 @@ func (n *Node) expense() expense {
 	return keptAlive
 }
 
+// RunsAnyway reports whether a node keeps running even if it gets no new work.
+func (n *Node) RunsAnyway() bool { return n.expense() != keptAlive }
+
 // isBilled reports whether the nodes of a bucket could be terminated to save money.
 func (m *Model) isBilled(b *bucket) bool {
 	g := m.snapshot.NodeGroup(b.group)

@@ -103,7 +103,7 @@ func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refu
 // fits returns why a pod cannot be placed on a node that has enough capacity for it, or "" if it can. Fitter explains soon.
 func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
 	m.Evaluated++
-	if s.Accept != nil && !s.Accept(n) ||
+	if s.Accept != nil && !s.Accept(n) || s.Admit != nil && !s.Admit(p, n) ||
 		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
 		s.HasTopology() && m.Excludes(p, n, s) ||
 		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {

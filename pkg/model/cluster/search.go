@@ -14,6 +14,8 @@ type Search struct {
 	UpTo Availability
 	// Accept limits the search to some nodes, unless it is nil.
 	Accept func(*Node) bool
+	// Admit is like Accept, but may tell the subgroups of the pods apart.
+	Admit func(*snapshot.Pod, *Node) bool
 	// Gang is the gang that may use capacity which is reserved for it, or backfill what is reserved for others.
 	Gang *gang.Info
 

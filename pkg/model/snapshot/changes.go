@@ -34,8 +34,13 @@ type Relocation struct {
 	Owner string // Owner is the UID of the gang, or of the root owner whose controller replaces the pods.
 	Pods  []*Pod // Pods holds the pods as they were at the time of the eviction.
 
-	// Destinations has the nodes on which the pods were planned to run. It may be empty.
-	Destinations []string
+	// Destinations has the place that was planned for each pod. It may be empty.
+	Destinations []Destination
+}
+
+// Destination is a place for one pod of a subgroup.
+type Destination struct {
+	Group, Node string
 }
 
 // Admission records the queue and priority with which a running gang was admitted, before its labels were changed.

@@ -47,7 +47,8 @@ func (c Cluster) comesBack(v *Victim) bool {
 	return c.Queues.Exceeded(g, v.Request, queue.Allocated) == nil
 }
 
-// placeVictims places all victims on other nodes, or on other GPUs if they share them.
+// placeVictims places all victims on the capacity that the preemptor leaves. Some of their pods may return to the nodes that they are on
+// now. They have to wait for their own termination anyway, so a node that is empty and billed is their last choice.
 func (s *search) placeVictims() (ok bool, err error) {
 	pods := 0
 	for _, v := range s.victims {
@@ -55,17 +56,15 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods > maxRelocated {
 			return false, nil
 		}
-		ok, err := s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating, Accept: v.MayMoveTo})
+		ok, err := s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating, Accept: (*cluster.Node).RunsAnyway})
+		if !ok && err == nil {
+			ok, err = s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating})
+		}
 		if !ok {
 			return false, err
 		}
 	}
 	return true, nil
-}
-
-// MayMoveTo reports whether a relocated victim may go to a node. Pods that share a GPU may move to another GPU of their own node.
-func (v *Victim) MayMoveTo(n *cluster.Node) bool {
-	return v.Pods[0].Sharing.Count > 0 || !slices.Contains(v.nodes, n.Name)
 }
 
 // PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.

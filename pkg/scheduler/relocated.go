@@ -1,0 +1,120 @@
+package scheduler
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// The decision that moves pods plans a place for each of them. This file keeps these places until the replacements exist, and gives them to
+// the replacements.
+
+func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
+	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
+}
+
+// onDestinations returns a strategy that places the replacements for relocated pods on the nodes that were planned for them. On other
+// nodes, they might be in the way of the gang that they were moved for, or keep another empty node alive, and would be moved again.
+func (d *decision) onDestinations(upTo cluster.Availability, reason plan.Reason) strategy {
+	return func(item *queue.Item) facts.Result {
+		var places []snapshot.Destination
+		for _, r := range d.snapshot.Relocations {
+			if belongsTo(item.Gang, r) {
+				places = append(places, r.Destinations...)
+			}
+		}
+		return d.place(item, cluster.Search{UpTo: upTo, Admit: d.admitTo(places)}, reason)
+	}
+}
+
+// admitTo returns a filter that lets one pod take each of some places. Pods may return to a node that they have left, so it is not enough
+// to name the nodes: one more pod there would take the room that was made for another gang.
+func (d *decision) admitTo(places []snapshot.Destination) func(*snapshot.Pod, *cluster.Node) bool {
+	changes, planned := len(d.nodes.Changes), map[snapshot.Destination]int{}
+	for _, place := range places {
+		planned[place]++
+	}
+	return func(p *snapshot.Pod, n *cluster.Node) bool {
+		left := planned[snapshot.Destination{Group: p.Group, Node: n.Name}]
+		for _, c := range d.nodes.Changes[changes:] {
+			if left > 0 && c.Node == n.Node && c.Pod.Group == p.Group {
+				left--
+			}
+		}
+		return left > 0
+	}
+}
+
+// useElsewhere places the replacements for relocated pods on free capacity, except on the nodes that the relocated pods have left.
+func (d *decision) useElsewhere(item *queue.Item) facts.Result {
+	return d.useOnly(item, d.elsewhere(item.Gang))
+}
+
+// awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
+func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
+	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
+	return d.place(item, search, plan.WaitingForPreemption)
+}
+
+// elsewhere returns a filter that accepts all nodes except the ones that a relocated gang has left to make room for others.
+func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
+	return func(n *cluster.Node) bool {
+		return !slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
+			return belongsTo(g, r) && leaves(r, n)
+		})
+	}
+}
+
+// leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
+// the same node.
+func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
+	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
+}
+
+// holdForRelocated holds capacity for pods that were evicted because they fit elsewhere, until their replacements exist.
+func (d *decision) holdForRelocated() {
+	for _, r := range d.snapshot.Relocations {
+		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
+		pods := r.Pods
+		if k >= 0 {
+			pods = d.awaitingRestart(d.ordered[k], r)
+		}
+		elsewhere := cluster.Search{UpTo: cluster.Terminating, Admit: d.admitTo(r.Destinations)}
+		if len(r.Destinations) == 0 {
+			elsewhere = cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return !leaves(r, n) }}
+		}
+		for _, p := range pods {
+			replacement := *p
+			replacement.Node, replacement.Terminating = "", false
+			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
+				break // The error is reported when the gang itself is scheduled.
+			}
+		}
+	}
+}
+
+// awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
+// until its old pods are gone and all new ones exist. Old pods stand in for the ones that have not been created yet.
+func (d *decision) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
+	if g.HasMinimum || len(g.Running) > 0 || d.outcome(g).Result.Holds {
+		return nil
+	}
+	blocked := d.blocked(d.nextItem(g))
+	if blocked == nil || blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods {
+		return nil
+	}
+	pods, lacking := slices.Clone(g.Missing), maps.Clone(g.NotCreated)
+	for _, p := range r.Pods {
+		if lacking[p.Group] > 0 {
+			lacking[p.Group]--
+			pods = append(pods, p)
+		}
+	}
+	return pods
+}
