@@ -11,7 +11,7 @@ import (
 // need.
 //
 // Exchanging nodes changes every queue's fair share. Work of other queues therefore gives way only to a preemptor within its quota, and
-// only if its own queue is above its quota. Otherwise, two queues could keep exchanging each other's nodes.
+// only if its own queue is above its GPU quota. Otherwise, two queues could keep exchanging each other's nodes.
 func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts func(*Victim) bool) []*Victim {
 	s := &search{Cluster: c, Preemptor: p, onlyBorrowers: true}
 	if !s.mayEvictAny() {
@@ -19,7 +19,7 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 	}
 	_, withinQuota := s.entitled(nil)
 	allowed := func(v *Victim) bool {
-		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, p.Request)
+		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, snapshot.Resources{MilliGPU: p.Request.MilliGPU})
 	}
 	var sets []victimSet
 	for _, name := range c.Victims.byNode.names {
