@@ -192,6 +192,16 @@ func selectsPod(terms []fwk.AffinityTerm, pod *corev1.Pod) bool {
 	return false
 }
 
+// labelsAgainst returns the topology keys of the terms that select a pod.
+func labelsAgainst(terms []fwk.AffinityTerm, p *snapshot.Pod) (keys []string) {
+	for k := range terms {
+		if p.Object != nil && selectsPod(terms[k:k+1], p.Object) {
+			keys = append(keys, terms[k].TopologyKey)
+		}
+	}
+	return keys
+}
+
 // hasNamespaceSelector reports whether the term selects namespaces by label. Terms without a selector are parsed to one
 // that matches nothing.
 func hasNamespaceSelector(t *fwk.AffinityTerm) bool { return t.NamespaceSelector != labels.Nothing() }

@@ -145,6 +145,14 @@ func (m *Model) IsAvoided(pods ...*snapshot.Pod) bool {
 	return ok && slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return labels.IsAvoided(p, m.Changes) })
 }
 
+// Rivalry is LabelReader.Rivalry. It returns nil if the Fitter does not know about anti-affinity.
+func (m *Model) Rivalry(p *snapshot.Pod) func(other *snapshot.Pod) (labels []string) {
+	if labels, ok := m.fit.(LabelReader); ok {
+		return labels.Rivalry(p, m.Changes)
+	}
+	return nil
+}
+
 // DependsOnOthers reports whether other pods can keep one of some pods off a node that has enough CPU, memory and GPUs for it.
 func (m *Model) DependsOnOthers(pods ...*snapshot.Pod) bool {
 	return slices.ContainsFunc(pods, func(p *snapshot.Pod) bool { return p.NeedsPerNodeCheck || len(p.Claims) > 0 }) || m.IsAvoided(pods...)

@@ -27,6 +27,9 @@ type Fitter interface {
 type LabelReader interface {
 	// IsAvoided reports whether the required anti-affinity of a bound or placed pod may select a pod.
 	IsAvoided(pod *snapshot.Pod, changes []snapshot.PlannedChange) bool
+	// Rivalry returns a function that gives the node labels in whose domains a required anti-affinity may keep another pod and this one
+	// apart. It returns nil if there is no such anti-affinity.
+	Rivalry(pod *snapshot.Pod, changes []snapshot.PlannedChange) func(other *snapshot.Pod) (labels []string)
 }
 
 // Availability says how soon capacity can be used. A gang first uses the capacity that is available soonest.

@@ -79,7 +79,7 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 	}
 	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
 		ok, err := o.Apply()
-		if ok && err == nil && p.placeOnBest(pods, s) {
+		if ok && err == nil && (p.placeOnBest(pods, s) || o.IsPartial && p.supply(pods, s)) {
 			if o.MayCostMore || p.search.isThorough {
 				p.explorer.reconsider(step, o.MayCostMore)
 			}

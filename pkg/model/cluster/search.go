@@ -65,6 +65,8 @@ type Option struct {
 	Apply func() (bool, error)
 	// MayCostMore is true if a later option may turn out to be cheaper in the end.
 	MayCostMore bool
+	// IsPartial is true if the pod may need another option besides this one.
+	IsPartial bool
 }
 
 // These limits on backtracking count evaluated nodes and victims. The first attempt of a round is not counted.

@@ -35,11 +35,7 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && (!s.Nodes.DependsOnOthers(p.Pod) || s.setOn(p, node).victims == nil) {
 			continue
 		}
-		// Queues have no fair share of these, so other queues lose only what they borrow.
-		allowed := func(v *Victim) bool {
-			return v.Gang.Queue == s.Gang.Queue && s.hasRight(v, p.Request) || s.mayEvict(v, p.Request)
-		}
-		set := s.smallestSet(node, allowed, func(victims []*Victim) (fits bool) {
+		set := s.smallestSet(node, s.allowedInConflict(p), func(victims []*Victim) (fits bool) {
 			if err == nil && s.suffices(p, n, victims...) {
 				checks++
 				fits, err = s.fitsWithout(p, n, victims)
@@ -54,6 +50,14 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 		}
 	}
 	return best.victims, err
+}
+
+// allowedInConflict returns a function that reports whether a victim has to give way to a pod that it conflicts with. Queues have no fair
+// share of ports and the like, so other queues lose only what they borrow.
+func (s *search) allowedInConflict(p needyPod) func(*Victim) bool {
+	return func(v *Victim) bool {
+		return v.Gang.Queue == s.Gang.Queue && s.hasRight(v, p.Request) || s.mayEvict(v, p.Request)
+	}
 }
 
 func (s *search) fitsWithout(p needyPod, n *cluster.Node, victims []*Victim) (bool, error) {

@@ -67,6 +67,8 @@ type search struct {
 	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
+	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
+
 	// Teams within their quota lose work only if no team above its quota has work whose eviction would help. Each choice of victims is
 	// therefore first made with onlyBorrowers set. If that ruled out a victim, hasSparedSome is set, and the choice is repeated without
 	// the restriction.
@@ -208,28 +210,36 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 }
 
 // Options implements cluster.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
-// capacity of several on one node.
+// capacity of several on one node. The last resort is to evict its rivals from a whole domain.
 func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[cluster.Option] {
 	return func(yield func(cluster.Option) bool) {
 		p := needyPod{pods[0], in}
 		for range s.rounds {
-			for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.singleVictims, s.victimSets, s.conflictingVictims} {
-				for victims, err := range find(p) {
-					evict := func() (bool, error) {
-						for _, v := range victims {
-							s.evict(v)
-						}
-						return err == nil, err
-					}
-					// In the second round, a later option may come from a team that was above its quota before this search began.
-					mayCostMore := !s.onlyBorrowers || len(victims) == 1 && s.hasElasticNeighbors(victims[0])
-					if !yield(cluster.Option{Apply: evict, MayCostMore: mayCostMore}) {
-						return
-					}
-				}
+			if !s.yieldOnOneNode(p, yield) || !s.yieldClearedDomains(p, yield) {
+				return
 			}
 		}
 	}
+}
+
+// yieldOnOneNode yields the options that evict from the node which the pod then gets. It returns false as soon as yield does.
+func (s *search) yieldOnOneNode(p needyPod, yield func(cluster.Option) bool) bool {
+	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.singleVictims, s.victimSets, s.conflictingVictims} {
+		for victims, err := range find(p) {
+			evict := func() (bool, error) {
+				for _, v := range victims {
+					s.evict(v)
+				}
+				return err == nil, err
+			}
+			// In the second round, a later option may come from a team that was above its quota before this search began.
+			mayCostMore := !s.onlyBorrowers || len(victims) == 1 && s.hasElasticNeighbors(victims[0])
+			if !yield(cluster.Option{Apply: evict, MayCostMore: mayCostMore}) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // hasElasticNeighbors reports whether a victim is a whole gang on whose nodes elastic workers run. Several of these workers may make

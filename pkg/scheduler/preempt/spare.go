@@ -54,7 +54,7 @@ func (s *search) spareUnneeded() error {
 		}
 		ok, err := s.spare(v, func(p *snapshot.Pod, n *cluster.Node) bool {
 			// Only the filters can tell whether a pod that depends on others fits beside the victim.
-			return slices.Contains(v.nodes, n.Name) && (s.conflicts || s.Nodes.DependsOnOthers(p) || n.IsOvercommitted())
+			return slices.Contains(v.nodes, n.Name) && (s.conflicts || s.Nodes.DependsOnOthers(p) || n.IsOvercommitted()) || s.isRival(p, v)
 		})
 		if !ok && err == nil && mayRearrange {
 			ok, err = s.spare(v, func(*snapshot.Pod, *cluster.Node) bool { return true })

@@ -21,27 +21,28 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 	allowed := func(v *Victim) bool {
 		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, snapshot.Resources{MilliGPU: p.Request.MilliGPU})
 	}
+	isWork := func(p *snapshot.Pod) bool { return !p.BelongsToNode }
 	var sets []victimSet
 	for _, name := range c.Victims.byNode.names {
 		if n := c.Nodes.ByName[name]; n != nil && isUseful(n.Node) {
-			sets = append(sets, s.smallestSet(name, allowed, s.empties(name)))
+			sets = append(sets, s.smallestSet(name, allowed, s.rids(name, isWork)))
 		}
 	}
 	sets = slices.DeleteFunc(sets, func(set victimSet) bool { return set.victims == nil })
 	slices.SortFunc(sets, compareSets)
 	for _, set := range sets { // Each eviction may end the right to later victims, so their sets are computed again.
-		for _, v := range s.smallestSet(set.node, allowed, s.empties(set.node)).victims {
+		for _, v := range s.smallestSet(set.node, allowed, s.rids(set.node, isWork)).victims {
 			s.evict(v)
 		}
 	}
 	return s.victims
 }
 
-// empties returns a function that reports whether no work stays on a node when some victims are evicted.
-func (s *search) empties(node string) func([]*Victim) bool {
+// rids returns a function that reports whether none of the unwanted pods stay on a node when some victims are evicted.
+func (s *search) rids(node string, isUnwanted func(*snapshot.Pod) bool) func([]*Victim) bool {
 	return func(victims []*Victim) bool {
 		return !slices.ContainsFunc(s.Nodes.ByName[node].Pods, func(p *snapshot.Pod) bool {
-			return !p.BelongsToNode && !p.Terminating && !s.Victims.IsEvicted(p) &&
+			return isUnwanted(p) && !p.Terminating && !s.Victims.IsEvicted(p) &&
 				!slices.ContainsFunc(victims, func(v *Victim) bool { return slices.Contains(v.Pods, p) })
 		})
 	}
