@@ -113,7 +113,7 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		switch {
 		case d.nextItem(g) == nil || runs:
 			d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
-		case d.now.After(progress.Deadline):
+		case d.hasPassed(progress.Deadline):
 			d.updateRequest(b, plan.RequestReleased, facts.NodesUnused, nil)
 		default: // Keep waiting. Either the gang's pods are late, or other gangs are using up the queue's limit.
 			d.purchases[g.ID] = progress.With(d.purchases[g.ID])

@@ -125,6 +125,9 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 	// If none of the gang's pods can use its nodes right now, they are still kept for it.
 	if c == purchased && (d.nextItem(g) != nil && d.itemForPurchase(g) == nil || d.hasBoughtForRestart(g)) {
 		d.reserveBoughtNodes(g)
+		if g.HasMinimum { // At its queue's turn, the next unit may evict the work that uses up a limit.
+			d.pushNextUnit(d.outcome(g))
+		}
 		return
 	}
 	for item := range d.itemsOf(g) {
