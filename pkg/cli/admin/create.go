@@ -23,6 +23,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
+// queueRolePrefix begins the names of the role and the binding that let a team use its queue.
+const queueRolePrefix = "capmgr-queue-"
+
 // queueOptions describe the queue of a team.
 type queueOptions struct {
 	name, parent            string
@@ -150,7 +153,7 @@ func (o queueOptions) objects() []client.Object {
 	if len(o.users) == 0 {
 		return []client.Object{o.queue()}
 	}
-	meta := metav1.ObjectMeta{Name: "capmgr-queue-" + o.name}
+	meta := metav1.ObjectMeta{Name: queueRolePrefix + o.name}
 	role := &rbacv1.ClusterRole{ObjectMeta: meta, Rules: []rbacv1.PolicyRule{{
 		Verbs:         []string{"use", "get"},
 		APIGroups:     []string{queuev2.GroupVersion.Group},
