@@ -24,7 +24,7 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 		if setting := f.fittingRequest(first.Gang); setting != nil && len(all) == 1 {
 			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
-		settings := settingsText(first.Namespace, "To buy the nodes, also set", f.scalingRaises(all))
+		settings := settingsText(all, "To buy the nodes, also set", f.scalingRaises(all))
 		return message.Sentences(message.Plain(advice), settings), patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
 	}
 }
@@ -39,7 +39,10 @@ func (f *finder) allowPurchases(all []waiter) func() (message.Text, suggestion) 
 			return advice, f.explainCommand(first.Gang)
 		}
 		setting := fmt.Sprintf("queues: {%s: {scaling: {maxGPUs: %s}}}", first.Queue, raises[k].Value())
-		others := settingsText(first.Namespace, "Also set", slices.Delete(raises, k, k+1))
+		others := settingsText(all, "Also set", slices.Delete(raises, k, k+1))
+		if others.IsZero() {
+			others = assumption(gangsOf(all)...)
+		}
 		return message.Sentences(advice, others), suggest(setting, queueObject(first.Queue), ListNodes)
 	}
 }
@@ -98,6 +101,9 @@ func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
 	if setting := explain.Setting(&raises[0].ExceededLimit); len(raises) == 1 && strings.HasSuffix(status.Advice.String(), setting.String()) {
 		values = message.Format("The suggested value is %s", valueWithUnit(raises[0]))
 	}
+	if raises[0].Kind != scaling.MaxMonthlyCost { // Budgets come last, and their values do not depend on the number of nodes.
+		values = message.Sentences(values, assumption(g))
+	}
 	// The values reveal what others use, so they are only for readers who may see each queue, or the whole cluster.
 	for _, r := range raises {
 		if r.Queue == "" {
@@ -109,11 +115,19 @@ func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
 	return message.Sentences(status.Advice, values)
 }
 
-func settingsText(namespace, begin string, raises []scaling.Raise) message.Text {
+func settingsText(all []waiter, begin string, raises []scaling.Raise) message.Text {
 	if len(raises) == 0 {
 		return message.Text{}
 	}
-	return message.Private(namespace, message.Format("%s %s", begin, Settings(raises)))
+	return message.Private(all[0].Namespace, message.Sentences(message.Format("%s %s", begin, Settings(raises)), assumption(gangsOf(all)...)))
+}
+
+// assumption says what the suggested values for some gangs do not take into account. It is empty if their pods have no such rules.
+func assumption(gangs ...*snapshot.Gang) message.Text {
+	if !whatif.HasUncheckedRules(gangs...) {
+		return message.Text{}
+	}
+	return message.Plain("This assumes that pod affinities, topology spread, host ports, volumes and device claims require no further nodes")
 }
 
 // Settings says where some limits on purchases are set and which values they need, as in "maxNodes of ... to 5".

@@ -103,3 +103,13 @@ func TestFullerStatusOfAPendingPod(t *testing.T) {
 		t.Errorf("got %v", status)
 	}
 }
+
+func TestSuggestionSaysWhatItHasNotChecked(t *testing.T) {
+	for _, hasAffinity := range []bool{false, true} {
+		s := incidents.Crowded(1, 1, 1, 1)
+		s.Gangs[1].Members[1].NeedsPerNodeCheck = hasAffinity
+		if help := overview.Of(incidents.Decide(s)).Problems[0].Help.String(); strings.Contains(help, "This assumes") != hasAffinity {
+			t.Errorf("with affinity: %t: got %q", hasAffinity, help)
+		}
+	}
+}

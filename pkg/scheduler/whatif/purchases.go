@@ -87,7 +87,7 @@ func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
 // suffices is false if the gangs would not all start with nodes of that group.
 func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
 	decided := gangs[:min(len(gangs), maxGangs)]
-	p := scheduler.New(bySize{}).Decide(withoutLimits(s, decided, group))
+	p := scheduler.New(byNode{}).Decide(withoutLimits(s, decided, group))
 	for _, step := range p.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)
 		for _, purchase := range request.Purchases {
@@ -153,13 +153,3 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot
 	}
 	return out
 }
-
-// bySize lets a pod run on every node that has the resources for it. kube-scheduler's filters belong to the scheduling
-// loop, so the answers of this package ignore selectors and taints.
-type bySize struct{}
-
-func (bySize) Fits(*snapshot.Pod, *snapshot.Node, []snapshot.PlannedChange, bool) (string, error) {
-	return "", nil
-}
-
-func (bySize) FitsClass(*snapshot.Pod, *snapshot.Node) string { return "" }

@@ -72,3 +72,37 @@ func TestScalingRaisesWithoutAQueue(t *testing.T) {
 		t.Errorf("got %+v, but no limit is in the way", raises)
 	}
 }
+
+func TestNodesForRespectsTaintsAndSelectors(t *testing.T) {
+	taints := []corev1.Taint{{Key: "reserved", Effect: corev1.TaintEffectNoSchedule}}
+	preference := []corev1.Taint{{Key: "reserved", Effect: corev1.TaintEffectPreferNoSchedule}}
+	tolerant := corev1.PodSpec{Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}}
+	onlyNew := corev1.PodSpec{NodeSelector: map[string]string{"age": "new"}}
+	for name, c := range map[string]struct {
+		pod         corev1.PodSpec
+		free, group []corev1.Taint
+		nodes       int
+		suffices    bool
+	}{
+		"the free node is tainted":       {free: taints, nodes: 3, suffices: true},
+		"its taint is tolerated":         {pod: tolerant, free: taints, nodes: 2, suffices: true},
+		"its taint is only a preference": {free: preference, nodes: 2, suffices: true},
+		"the free node is not selected":  {pod: onlyNew, nodes: 3, suffices: true},
+		"the node group is tainted":      {group: taints},
+	} {
+		s := incidents.Crowded(1, 1, 2, 3)
+		s.Gangs, s.Nodes[0].Pods = s.Gangs[1:], nil
+		s.Nodes[0].Object = &corev1.Node{Spec: corev1.NodeSpec{Taints: c.free}}
+		template := s.NodeGroups[0].Template
+		template.Class, template.Object = "new", &corev1.Node{Spec: corev1.NodeSpec{Taints: c.group}}
+		template.Object.Labels = onlyNew.NodeSelector
+		for _, g := range waitingIn(s) {
+			for _, p := range g.Members {
+				p.Object = &corev1.Pod{Spec: c.pod}
+			}
+		}
+		if nodes, suffices := whatif.NodesFor(s, waitingIn(s), s.NodeGroups[0]); nodes != c.nodes || suffices != c.suffices {
+			t.Errorf("%s: got %d nodes (suffices: %t), want %d (%t)", name, nodes, suffices, c.nodes, c.suffices)
+		}
+	}
+}
