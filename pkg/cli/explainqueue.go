@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,6 +30,9 @@ type queueExplanation struct {
 	QuotaGPUs     float64      `json:"quotaGPUs"`
 	Limits        []queueLimit `json:"limits,omitempty"`
 	Notes         []string     `json:"notes,omitempty"`
+
+	// noPurchases has the reasons why capmgr never buys nodes for the queue. They are among the notes too.
+	noPurchases []string
 }
 
 type queueLimit struct {
@@ -74,8 +78,12 @@ func queueNames(ctx context.Context, c client.Client) []string {
 
 func isHidden(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
 
-// Queue prints the usage and the limits of a queue, including the limits of its ancestors. config may be nil.
-func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) error {
+// WhyNoPurchases returns the reasons why capmgr never buys nodes for a queue. queues has the queue and its ancestors.
+func WhyNoPurchases(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) []string {
+	return explanationOf(name, queues, config).noPurchases
+}
+
+func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) *queueExplanation {
 	q := queues[name]
 	e := &queueExplanation{
 		Name:          name,
@@ -97,6 +105,12 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	}
 	e.addMistakes(q, queues)
 	e.addConfiguration(config, path, annotated, hasBudget)
+	return e
+}
+
+// Queue prints the usage and the limits of a queue, including the limits of its ancestors. config may be nil.
+func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) error {
+	e := explanationOf(name, queues, config)
 	if p.JSON {
 		return PrintJSON(p.Out, e)
 	}
@@ -107,7 +121,7 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	fmt.Fprintf(out, "queue/%s\n\n  GPUs: %.6g in use, %.6g requested, %s guaranteed.\n", name, e.AllocatedGPUs,
 		e.RequestedGPUs, quota)
 	for _, note := range e.Notes {
-		if !strings.HasSuffix(note, "?") {
+		if !strings.HasSuffix(note, "?") && !strings.HasSuffix(note, "}'") { // A period would be copied with the command.
 			note += "."
 		}
 		fmt.Fprintf(out, "  %s\n", note)
@@ -167,7 +181,7 @@ func (e *queueExplanation) addBudget(q *queuev2.Queue) bool {
 	if amount, err := v1alpha1.ParseDollars(text); err != nil {
 		e.Notes = append(e.Notes, fmt.Sprintf("No nodes are bought for it, because the %s is invalid: %v", place, err))
 	} else {
-		addLimit(e, "maxMonthlyCost", &amount, place)
+		addScalingLimit(e, "maxMonthlyCost", &amount, place)
 	}
 	return true
 }
@@ -218,7 +232,7 @@ func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []stri
 	e.addIdleFields(config.Defaults.IdlePolicy, "defaults.", place)
 	switch {
 	case len(config.NodeGroups) == 0:
-		e.Notes = append(e.Notes, "No nodes are bought for it: the configuration has no node groups")
+		e.addNoPurchases("the configuration has no node groups")
 	case configured || annotated:
 	case config.Defaults.Scaling != nil:
 		defaults := *config.Defaults.Scaling
@@ -227,26 +241,47 @@ func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []stri
 		}
 		e.addScaling(&defaults, "defaults.scaling.", place)
 	case !hasBudget:
-		e.Notes = append(e.Notes, "No nodes are bought for it: it has no annotation "+v1alpha1.ScalingAnnotation+
-			", and no scaling in the configuration")
+		e.addNoPurchases("it has no annotation " + v1alpha1.ScalingAnnotation + ", and no scaling in the configuration")
 	}
-	addLimit(e, "limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)
-	addLimit(e, "limits.maxMonthlyCost", config.Limits.MaxMonthlyCost, place)
-	addLimit(e, "limits.maxNodes", config.Limits.MaxNodes, place)
-	addLimit(e, "limits.maxNewNodesPerHour", config.Limits.MaxNewNodesPerHour, place)
+	addScalingLimit(e, "limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)
+	addScalingLimit(e, "limits.maxMonthlyCost", config.Limits.MaxMonthlyCost, place)
+	addScalingLimit(e, "limits.maxNodes", config.Limits.MaxNodes, place)
+	addScalingLimit(e, "limits.maxNewNodesPerHour", config.Limits.MaxNewNodesPerHour, place)
 }
 
 func (e *queueExplanation) addScaling(s *v1alpha1.Scaling, prefix, place string) {
-	addLimit(e, prefix+"maxGPUs", s.MaxGPUs, place)
-	addLimit(e, prefix+"maxHourlyCost", s.MaxHourlyCost, place)
-	addLimit(e, prefix+"maxNewNodesPerHour", s.MaxNewNodesPerHour, place)
-	addLimit(e, prefix+"maxMonthlyCost", s.MaxMonthlyCost, place)
+	addScalingLimit(e, prefix+"maxGPUs", s.MaxGPUs, place)
+	addScalingLimit(e, prefix+"maxHourlyCost", s.MaxHourlyCost, place)
+	addScalingLimit(e, prefix+"maxNewNodesPerHour", s.MaxNewNodesPerHour, place)
+	addScalingLimit(e, prefix+"maxMonthlyCost", s.MaxMonthlyCost, place)
 	for _, group := range slices.Sorted(maps.Keys(s.MaxNodes)) {
 		addLimit(e, prefix+"maxNodes."+group, new(s.MaxNodes[group]), place)
 	}
 	if len(s.NodeGroups) > 0 {
 		addLimit(e, prefix+"nodeGroups", new(strings.Join(s.NodeGroups, ", ")), place)
 	}
+}
+
+func (e *queueExplanation) addNoPurchases(reason string) {
+	e.noPurchases = append(e.noPurchases, reason)
+	e.Notes = append(e.Notes, "No nodes are bought for it: "+reason)
+}
+
+// addScalingLimit is like addLimit, for a limit that forbids all purchases if it is zero.
+func addScalingLimit[T any](e *queueExplanation, field string, value *T, place string) {
+	addLimit(e, field, value, place)
+	if value == nil {
+		return
+	}
+	if amount, err := strconv.ParseFloat(fmt.Sprint(*value), 64); err != nil || amount > 0 {
+		return
+	}
+	remedy := "Raise that limit"
+	if strings.HasPrefix(field, "defaults.") && !strings.HasSuffix(field, "maxMonthlyCost") {
+		remedy = fmt.Sprintf("To replace the defaults, give the queue a limit of its own: "+
+			"kubectl annotate queues.scheduling.run.ai %s %s='{maxGPUs: %.0f}'", e.Name, v1alpha1.ScalingAnnotation, max(1, e.QuotaGPUs))
+	}
+	e.addNoPurchases(fmt.Sprintf("%s in the %s is 0. %s", field, place, remedy))
 }
 
 // addLimit adds a limit if it is set.

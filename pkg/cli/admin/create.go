@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -56,7 +57,8 @@ func newCreateQueueCommand() *cobra.Command {
 binding that allow those users to submit workloads to the queue.
 
 If one of these objects exists or is refused, none of them is created. You get a warning if the limit of the parent
-queue is too low to guarantee the quota.`,
+queue is too low to guarantee the quota, or if the queue has a budget but the configuration lets capmgr buy no nodes for
+it. With --dry-run=client, the configuration is checked only if you pass --config.`,
 		Example: `  capmgr create queue nlp --gpus 8 --max-hourly-cost 20 --users nlp-team
   capmgr create queue nlp --gpus 8 --gpu-limit 16 --dry-run=client -o yaml >nlp.yaml`,
 		Args: cobra.ExactArgs(1),
@@ -72,6 +74,11 @@ queue is too low to guarantee the quota.`,
 			if err := o.validate(); err != nil {
 				return err
 			}
+			if cmd.Flags().Changed("config") { // Unlike a ConfigMap that the user may not read, a wrong file must not be ignored.
+				if _, err := cli.ConfigOf(cmd); err != nil {
+					return err
+				}
+			}
 			if dryRun != "client" {
 				switch err := o.create(cmd, dryRun == "server"); {
 				case ifNotExists && apierrors.IsAlreadyExists(err):
@@ -81,6 +88,9 @@ queue is too low to guarantee the quota.`,
 					return err
 				}
 			}
+			if dryRun == "client" && cmd.Flags().Changed("config") {
+				o.warnAboutPurchases(cmd, nil)
+			}
 			if output == "yaml" || dryRun != "none" {
 				return printManifests(cmd.OutOrStdout(), o.objects())
 			}
@@ -89,6 +99,7 @@ queue is too low to guarantee the quota.`,
 		},
 	}
 	cli.AddClusterFlags(cmd)
+	cli.AddConfigFlags(cmd)
 	f := cmd.Flags()
 	f.Int32Var(&o.gpus, "gpus", 0, "quota: the number of GPUs that are guaranteed to the queue")
 	f.Int32Var(&o.limit, "gpu-limit", 0, "the most GPUs that the queue may use, or -1 for no limit (default: --gpus)")
@@ -200,13 +211,37 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	if apimeta.IsNoMatchError(err) {
 		return fmt.Errorf("%w: install capmgr first", err)
 	}
+	if err != nil {
+		return err
+	}
 	// The queue already exists at this point, so a failure to list the other queues only means that there is no warning.
-	if all := (&queuev2.QueueList{}); err == nil && o.parent != "" && c.List(cmd.Context(), all) == nil {
-		if conflict := lint.CheckQuota(o.queue(), lint.ByName(all)); conflict != nil {
+	var others map[string]*queuev2.Queue
+	if all := (&queuev2.QueueList{}); o.parent != "" && c.List(cmd.Context(), all) == nil {
+		others = lint.ByName(all)
+		if conflict := lint.CheckQuota(o.queue(), others); conflict != nil {
 			cli.Warn(cmd, fmt.Sprintf("queue %s: %s", o.name, conflict))
 		}
 	}
-	return err
+	o.warnAboutPurchases(cmd, others)
+	return nil
+}
+
+// warnAboutPurchases warns if the queue has a budget, but capmgr will never buy nodes for it. It says nothing if it cannot know, because
+// the configuration cannot be read or the parent is not among the other queues.
+func (o queueOptions) warnAboutPurchases(cmd *cobra.Command, others map[string]*queuev2.Queue) {
+	if o.hourlyCost == nil && o.monthlyCost == nil || o.parent != "" && others[o.parent] == nil {
+		return
+	}
+	config, err := cli.ConfigOf(cmd)
+	if err != nil {
+		return
+	}
+	queues := map[string]*queuev2.Queue{}
+	maps.Copy(queues, others)
+	queues[o.name] = o.queue()
+	for _, reason := range cli.WhyNoPurchases(o.name, queues, config) {
+		cli.Warn(cmd, fmt.Sprintf("queue %s has a budget, but capmgr will buy no nodes for it: %s", o.name, reason))
+	}
 }
 
 func (o queueOptions) printCreated(out io.Writer) {

@@ -1,6 +1,10 @@
 package admin
 
-import "testing"
+import (
+	"io"
+	"strings"
+	"testing"
+)
 
 func TestCreateQueueChecksItsFlags(t *testing.T) {
 	for args, want := range map[string]string{
@@ -16,4 +20,31 @@ func TestCreateQueueChecksItsFlags(t *testing.T) {
 	} {
 		prints(t, "create queue --dry-run=client "+args, want)
 	}
+}
+
+func TestCreateQueueWarnsIfItsBudgetBuysNothing(t *testing.T) {
+	const kind = " --config ../../../deploy/kind/config.yaml"
+	for args, want := range map[string]string{
+		"nlp --max-monthly-cost 5000" + kind: "defaults.scaling.maxGPUs in the configuration is 0. To replace the defaults, give the queue " +
+			"a limit of its own: kubectl annotate queues.scheduling.run.ai nlp capmgr.io/scaling='{maxGPUs: 8}'",
+		"nlp --max-hourly-cost 0" + kind:                          "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 0",
+		"nlp --max-monthly-cost 5000 --max-hourly-cost 20" + kind: "",
+		"team-a --max-monthly-cost 5000" + kind:                   "",
+		"nlp" + kind:                                              "",
+	} {
+		warnings, root := &strings.Builder{}, NewCommand()
+		root.SetArgs(strings.Fields("create queue --dry-run=client --gpus 8 " + args))
+		root.SetOut(io.Discard)
+		root.SetErr(warnings)
+		if err := root.ExecuteContext(t.Context()); err != nil || !strings.Contains(warnings.String(), want) || want == "" && warnings.Len() > 0 {
+			t.Errorf("%s: got %v and the warnings %q, want %q", args, err, warnings, want)
+		}
+	}
+}
+
+func TestExplainQueueNamesALimitOfZero(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.edit("queues.yaml", "maxHourlyCost: 6", "maxGPUs: 0")
+	prints(t, "explain --playground queue/serving",
+		"No nodes are bought for it: maxGPUs in the annotation capmgr.io/scaling of queue serving is 0")
 }
