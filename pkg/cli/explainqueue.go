@@ -233,14 +233,17 @@ func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []stri
 	switch {
 	case len(config.NodeGroups) == 0:
 		e.addNoPurchases("the configuration has no node groups")
-	case configured || annotated:
+	case configured:
 	case config.Defaults.Scaling != nil:
 		defaults := *config.Defaults.Scaling
+		if annotated {
+			defaults = v1alpha1.Scaling{MaxMonthlyCost: defaults.MaxMonthlyCost, NodeGroups: defaults.NodeGroups}
+		}
 		if hasBudget {
 			defaults.MaxMonthlyCost = nil
 		}
 		e.addScaling(&defaults, "defaults.scaling.", place)
-	case !hasBudget:
+	case !annotated && !hasBudget:
 		e.addNoPurchases("it has no annotation " + v1alpha1.ScalingAnnotation + ", and no scaling in the configuration")
 	}
 	addScalingLimit(e, "limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 func TestQueueWithInvalidParent(t *testing.T) {
@@ -45,5 +46,24 @@ func TestMisspelledQueue(t *testing.T) {
 	})
 	if err := explainQueue(&cobra.Command{}, Printer{}, c, "reserch"); err == nil || !strings.HasSuffix(err.Error(), "did you mean research?") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestQueueWithAnnotationKeepsSomeDefaults(t *testing.T) {
+	q := &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "nlp", Annotations: map[string]string{v1alpha1.ScalingAnnotation: "{maxGPUs: 8}"}}}
+	budget, err := v1alpha1.ParseDollars("900")
+	if err != nil {
+		t.Fatal(err)
+	}
+	config := &v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g5"}}}
+	config.Defaults.Scaling = &v1alpha1.Scaling{MaxHourlyCost: &budget, MaxMonthlyCost: &budget, NodeGroups: []string{"g5"}}
+	var fields []string
+	for _, l := range explanationOf("nlp", map[string]*queuev2.Queue{"nlp": q}, config).Limits {
+		if field, isDefault := strings.CutPrefix(l.Field, "defaults.scaling."); isDefault {
+			fields = append(fields, field)
+		}
+	}
+	if got := strings.Join(fields, " "); got != "maxMonthlyCost nodeGroups" {
+		t.Errorf("got the defaults %q", got)
 	}
 }
