@@ -19,7 +19,7 @@ import (
 // commands and names must be copied in one piece.
 const screenWidth = 100
 
-// These constants limit the number of lines in each section. `capmgr ui` shows everything.
+// These constants limit the number of lines in each section. With --all, only the activity is limited.
 const (
 	maxShownQueues     = 12
 	maxShownNodeGroups = 8
@@ -29,12 +29,11 @@ const (
 // screen prints an overview.
 type screen struct {
 	io.Writer
-	color bool
+	color, all bool
 	*overview.Overview
 }
 
-func printOverview(out io.Writer, o *overview.Overview, color bool) {
-	s := screen{out, color, o}
+func (s screen) print() {
 	s.printTop()
 	s.printProblems()
 	s.printWaiting()
@@ -42,6 +41,22 @@ func printOverview(out io.Writer, o *overview.Overview, color bool) {
 	s.printNodeGroups()
 	s.printActivity()
 	s.printHidden()
+}
+
+// shown returns how many of some rows are printed.
+func (s screen) shown(rows, atMost int) int {
+	if s.all {
+		return rows
+	}
+	return min(rows, atMost)
+}
+
+// more counts the rows that are left out, and says how to see them.
+func (s screen) more(rows int, noun string) string {
+	if s.all { // The manager is of an earlier version, which ignores the request for all rows.
+		return plan.Count(rows, "more "+noun)
+	}
+	return plan.Count(rows, "more "+noun) + " (--all lists them)"
 }
 
 func (s screen) printHidden() {
@@ -141,7 +156,7 @@ func (s screen) printProblems() {
 		}
 	}
 	if s.MoreProblems > 0 {
-		fmt.Fprintf(s, "\nand %s\n", plan.Count(s.MoreProblems, "more problem"))
+		fmt.Fprintf(s, "\nand %s\n", s.more(s.MoreProblems, "problem"))
 	}
 	if s.NeedsPlaygroundNote() {
 		fmt.Fprintln(s)
@@ -177,7 +192,7 @@ func (s screen) printWaiting() {
 	}
 	_ = columns.Flush() // As in the other sections, there is nowhere to report that the output is closed.
 	if s.MoreWaiting > 0 {
-		fmt.Fprintln(s, plan.Count(s.MoreWaiting, "more workload"))
+		fmt.Fprintln(s, s.more(s.MoreWaiting, "workload"))
 	}
 }
 
@@ -203,19 +218,20 @@ func (s screen) printQueues() {
 	fmt.Fprintln(s)
 	row("QUEUE", "GPUS", "USED", "SHARE", "QUOTA", "LIMIT", "")
 	scale := overview.ScaleOf(s.Queues)
-	for _, k := range shownQueues(s.Queues) {
+	shown := s.shown(len(s.Queues), maxShownQueues)
+	for _, k := range shownQueues(s.Queues, shown) {
 		q := &s.Queues[k]
 		row(strings.Repeat("  ", q.Depth)+q.Name, queueBar(q, scale), snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
 			amountText(q.Quota), amountText(q.Limit), q.Remark())
 	}
-	if more := len(s.Queues) - maxShownQueues; more > 0 {
-		fmt.Fprintln(s, plan.Count(more, "more queue"))
+	if more := len(s.Queues) - shown; more > 0 {
+		fmt.Fprintln(s, s.more(more, "queue"))
 	}
 }
 
 // shownQueues returns the indices of the queues that fit on the screen, in tree order. It prefers top-level queues, then queues
 // in a notable state, and breaks ties by the number of waiting workloads.
-func shownQueues(queues []overview.Queue) []int {
+func shownQueues(queues []overview.Queue, count int) []int {
 	order := make([]int, len(queues))
 	for k := range order {
 		order[k] = k
@@ -233,7 +249,7 @@ func shownQueues(queues []overview.Queue) []int {
 		return cmp.Or(cmp.Compare(rank(&queues[a]), rank(&queues[b])),
 			cmp.Compare(queues[b].Waiting, queues[a].Waiting))
 	})
-	shown := order[:min(len(order), maxShownQueues)]
+	shown := order[:count]
 	slices.Sort(shown)
 	return shown
 }
@@ -259,7 +275,8 @@ func (s screen) printNodeGroups() {
 		return
 	}
 	fmt.Fprintf(s, "\n%-26s %6s %6s %7s %8s %11s\n", "NODE GROUP", "USABLE", "IDLE", "BOOTING", "UNUSABLE", "$/H")
-	for _, g := range s.NodeGroups[:min(len(s.NodeGroups), maxShownNodeGroups)] {
+	shown := s.shown(len(s.NodeGroups), maxShownNodeGroups)
+	for _, g := range s.NodeGroups[:shown] {
 		price := "-"
 		if g.Hourly > 0 {
 			price = overview.Hourly(g.Hourly)
@@ -276,8 +293,8 @@ func (s screen) printNodeGroups() {
 			strings.Join(notes, ", "))
 		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))
 	}
-	if more := len(s.NodeGroups) - maxShownNodeGroups; more > 0 {
-		fmt.Fprintf(s, "%s\n", plan.Count(more, "more node group"))
+	if more := len(s.NodeGroups) - shown; more > 0 {
+		fmt.Fprintf(s, "%s\n", s.more(more, "node group"))
 	}
 }
 

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"io"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
+
+func printOverview(out io.Writer, o *overview.Overview, color bool) {
+	screen{Writer: out, Overview: o, color: color}.print()
+}
 
 // TestPrintOverview: each incident is named within the first lines, and lines other than commands fit the screen.
 func TestPrintOverview(t *testing.T) {

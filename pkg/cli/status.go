@@ -18,13 +18,21 @@ import (
 
 const overviewPath = "/ui/overview.json"
 
+// overviewURL returns the path and query by which the manager is asked for the overview, or for all of its problems and workloads.
+func overviewURL(all bool) string {
+	if all {
+		return overviewPath + "?all=true"
+	}
+	return overviewPath
+}
+
 // watchInterval is the time between two updates of `capmgr status --watch`.
 const watchInterval = 2 * time.Second
 
 // NewStatusCommand returns the command that prints the state of the cluster.
 func NewStatusCommand() *cobra.Command {
 	var at managerFlags
-	var watch bool
+	var watch, all bool
 	var output string
 	cmd := &cobra.Command{
 		Use:   "status",
@@ -33,6 +41,7 @@ func NewStatusCommand() *cobra.Command {
 recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
 see docs/ui.md.`,
 		Example: `  capmgr status
+  capmgr status --all
   capmgr status --watch
   capmgr status -o json`,
 		Args: cobra.NoArgs,
@@ -43,35 +52,36 @@ see docs/ui.md.`,
 			}
 			out := cmd.OutOrStdout()
 			if output == "json" {
-				var all json.RawMessage // Raw JSON preserves fields that only a newer manager knows.
-				if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, &all); err != nil {
+				var answer json.RawMessage // Raw JSON preserves fields that only a newer manager knows.
+				if err := leader.ask(cmd.Context(), http.MethodGet, overviewURL(all), nil, &answer); err != nil {
 					return err
 				}
-				_, err := fmt.Fprintf(out, "%s\n", all)
+				_, err := fmt.Fprintf(out, "%s\n", answer)
 				return err
 			}
 			file, _ := out.(*os.File)
 			isTerminal := file != nil && term.IsTerminal(int(file.Fd()))
 			if watch && isTerminal {
-				return watchStatus(cmd.Context(), file, leader)
+				return watchStatus(cmd.Context(), file, leader, all)
 			}
 			o := &overview.Overview{}
-			if err := leader.ask(cmd.Context(), http.MethodGet, overviewPath, nil, o); err != nil {
+			if err := leader.ask(cmd.Context(), http.MethodGet, overviewURL(all), nil, o); err != nil {
 				return err
 			}
 			terminal.HideProgress()
-			printOverview(out, o, isTerminal && os.Getenv("NO_COLOR") == "")
+			screen{Writer: out, Overview: o, color: isTerminal && os.Getenv("NO_COLOR") == "", all: all}.print()
 			return nil
 		},
 	}
 	at.add(cmd.Flags())
+	cmd.Flags().BoolVar(&all, "all", false, "list all problems, waiting workloads, queues and node groups, not only the first ones")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the screen until Ctrl-C; without a terminal, print once")
 	AddOutputFlag(cmd, &output, "", "json")
 	return cmd
 }
 
 // watchStatus updates the screen until ctx is done. Lines are overwritten in place, so that nothing flickers.
-func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) error {
+func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport, all bool) error {
 	const clearScreen, home, clearLine, clearRest = "\x1b[2J", "\x1b[H", "\x1b[K", "\x1b[J"
 	const cutLines, wrapLines = "\x1b[?7l", "\x1b[?7h"
 	// Each update turns wrapping on again, because Ctrl-C may end the process without running deferred calls.
@@ -84,7 +94,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 	defer ticks.Stop()
 	for {
 		o := &overview.Overview{}
-		err := leader.ask(ctx, http.MethodGet, overviewPath, nil, o)
+		err := leader.ask(ctx, http.MethodGet, overviewURL(all), nil, o)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -92,7 +102,7 @@ func watchStatus(ctx context.Context, out *os.File, leader *leaderTransport) err
 			draw(oneLine(err) + clearLine + "\n") // The rest of the screen stays as it was.
 		} else {
 			var text strings.Builder
-			printOverview(&text, o, os.Getenv("NO_COLOR") == "")
+			screen{Writer: &text, Overview: o, color: os.Getenv("NO_COLOR") == "", all: all}.print()
 			_, height, err := term.GetSize(int(out.Fd()))
 			if err != nil {
 				return fmt.Errorf("get the size of the terminal: %w", err)

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -16,5 +17,22 @@ func TestExplainTakesTheNamesInStatus(t *testing.T) {
 	for _, row := range strings.Split(waiting, "\n")[1:] {
 		cells := strings.Fields(row)
 		prints(t, "explain --playground "+cells[0], cells[0]+" in queue "+cells[1], cells[len(cells)-1])
+	}
+}
+
+func TestStatusListsAllWorkloadsOnRequest(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	for k := range 14 {
+		name := fmt.Sprint("lost-", k)
+		p.write(name+".yaml", job(name, "missing-"+name, "1", "1h"))
+	}
+	p.pass(10 * time.Minute)
+	prints(t, "status --playground", "more workloads (--all lists them)", "more problems (--all lists them)")
+	if all := prints(t, "status --playground --all"); strings.Count(all, "\njob/default/lost-") != 14 || strings.Contains(all, "--all") {
+		t.Errorf("got\n%s", all)
+	}
+	all := prints(t, "status --playground --all -o json", "lost-13")
+	if strings.Contains(all, "moreWaiting") || strings.Contains(all, "moreProblems") {
+		t.Errorf("got\n%s", all)
 	}
 }

@@ -5,6 +5,7 @@
 package overview
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -135,7 +136,14 @@ func Of(in Input) *Overview {
 }
 
 // For returns the overview as a viewer may see it.
-func (o *Overview) For(viewer Viewer) *Overview {
+func (o *Overview) For(viewer Viewer) *Overview { return o.limitedTo(viewer, maxProblems, maxWaiting) }
+
+// CompleteFor is like For, but lists all problems and all waiting workloads.
+func (o *Overview) CompleteFor(viewer Viewer) *Overview {
+	return o.limitedTo(viewer, math.MaxInt, math.MaxInt)
+}
+
+func (o *Overview) limitedTo(viewer Viewer, mostProblems, mostWaiting int) *Overview {
 	c := o.all
 	v := viewer.of(c.Input)
 	out := &Overview{
@@ -153,11 +161,11 @@ func (o *Overview) For(viewer Viewer) *Overview {
 	}
 	problems := v.problems(c)
 	out.Problems = []Problem{}
-	for _, p := range problems[:min(len(problems), maxProblems)] {
+	for _, p := range problems[:min(len(problems), mostProblems)] {
 		out.Problems = append(out.Problems, v.problem(p))
 	}
 	out.MoreProblems = len(problems) - len(out.Problems)
-	out.Waiting, out.MoreWaiting = v.waiting(c)
+	out.Waiting, out.MoreWaiting = v.waiting(c, mostWaiting)
 	headline, detail := out.summarize(problems, c.expectedOf(viewer), c.History)
 	out.Headline, out.Detail = v.renderPast(headline), v.render(detail)
 	return out

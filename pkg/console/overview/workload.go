@@ -233,12 +233,12 @@ func waitersOf(in Input) (all []waiter) {
 const maxWaiting = 5
 
 // waiting returns the viewer's workloads that have waited longest, and the number of their other waiting workloads.
-func (v view) waiting(c *cluster) (listed []WaitingWorkload, more int) {
+func (v view) waiting(c *cluster, atMost int) (listed []WaitingWorkload, more int) {
 	listed = []WaitingWorkload{}
 	for _, w := range c.waiters {
 		switch {
 		case !v.sees(w.Gang):
-		case len(listed) == maxWaiting:
+		case len(listed) == atMost:
 			more++
 		default:
 			row := workloadOf(c.Input, v, w.Gang, w.status)

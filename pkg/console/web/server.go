@@ -218,8 +218,12 @@ func (s *Server) serveJSON(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
+	render := last.overview.For
+	if r.URL.Query().Get("all") == "true" {
+		render = last.overview.CompleteFor
+	}
 	w.Header().Set("Content-Type", "application/json")
-	if err := json.NewEncoder(w).Encode(last.overview.For(v)); err != nil {
+	if err := json.NewEncoder(w).Encode(render(v)); err != nil {
 		s.Log.V(1).Info("Failed to send an overview", "err", err.Error())
 	}
 }
