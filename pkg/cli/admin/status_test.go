@@ -36,3 +36,12 @@ func TestStatusListsAllWorkloadsOnRequest(t *testing.T) {
 		t.Errorf("got\n%s", all)
 	}
 }
+
+func TestHeadlineNamesTheWorkload(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.write("long.yaml", job("long", "no-such-queue", "2", "48h"))
+	p.pass(10 * time.Minute)
+	if status := prints(t, "status --playground"); !strings.HasPrefix(status, "long cannot start: ") {
+		t.Errorf("got\n%s", status)
+	}
+}

@@ -70,12 +70,17 @@ func (f *finder) waitForAdvice(w waiter) {
 		first := all[0]
 		return finding{
 			Class:   KeepsWaiting,
-			Cause:   statusText(first.status, first.status.Message),
+			Cause:   quotedStatus(first, "cannot start"),
 			Help:    statusText(first.status, first.status.Advice),
 			Command: f.explainCommand(first.Gang),
 			Action:  actionOf(first),
 		}
 	})
+}
+
+// quotedStatus returns the message of a status after the name of its workload, because the message calls the workload "it".
+func quotedStatus(w waiter, predicate string) message.Text {
+	return message.Private(w.Namespace, message.Format("%s %s: %s", workload(w.Ref()), predicate, w.status.Message))
 }
 
 // waitForOthers reports a gang that will fit when other gangs have ended.
@@ -163,7 +168,7 @@ func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		return finding{
 			Class:  ResolvesItself,
-			Cause:  statusText(all[0].status, all[0].status.Message),
+			Cause:  quotedStatus(all[0], "has to wait"),
 			Action: actionOf(all[0]),
 		}
 	})
