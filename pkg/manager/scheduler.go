@@ -49,6 +49,7 @@ func (r replica) addScheduler(cluster *clusterState, recorder *ledger.Recorder, 
 	}
 	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(time.Now()) }
 	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
+	pages.JobsWithoutPods = cluster.cache.JobsWithoutPods
 	pages.showScheduling(scheduling, certificate)
 	return errors.Join(r.mgr.Add(everyReplica(cluster.observer.Run)), r.mgr.Add(scheduling), r.mgr.Add(estimator),
 		r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy))

@@ -33,6 +33,9 @@ type Input struct {
 	WebhookError string
 	// DamagedLedger has the names of the ledger's ConfigMaps that contain damaged data.
 	DamagedLedger []string
+
+	// podless has the gangs that WithPodless has added.
+	podless map[snapshot.GangID]bool
 }
 
 // Overview is the state of a cluster.

@@ -49,6 +49,9 @@ type simulated struct {
 //
 //nolint:contextcheck // A simulation outlasts the request that starts it, and ends with Close.
 func (s *Server) changesFor(in overview.Input, id snapshot.GangID) []overview.Change {
+	if in.IsPodless(id) { // A simulation would create the pods that the real cluster refuses.
+		return nil
+	}
 	a := &s.advice
 	a.mu.Lock()
 	defer a.mu.Unlock()

@@ -38,6 +38,9 @@ type Server struct {
 	// if the request has no valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
+	// JobsWithoutPods returns the Jobs that should have created pods by now. It may be nil.
+	JobsWithoutPods func(now time.Time) []*snapshot.Gang
+
 	// Advise simulates changes that start a waiting gang sooner, which may take some seconds. The first entry is the forecast
 	// without a change. If Advise is nil, pages suggest no changes.
 	Advise func(ctx context.Context, in overview.Input, gang snapshot.GangID) ([]overview.Change, error)
@@ -146,6 +149,9 @@ func (s *Server) read() (summary, error) {
 	if history != nil {
 		in := *last
 		in.Now, in.History = now, history
+		if s.JobsWithoutPods != nil {
+			in = in.WithPodless(s.JobsWithoutPods(now))
+		}
 		s.summary = summary{in, summarize(in)}
 		s.summarized = last
 	}

@@ -1,0 +1,76 @@
+package state
+
+import (
+	"cmp"
+	"time"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// firstPodGrace is how long the Job controller may take to create the first pod of a Job.
+const firstPodGrace = 30 * time.Second
+
+// JobsWithoutPods returns the Jobs for capmgr whose first pod is overdue, as gangs without members and in no particular order. A snapshot
+// has no such gangs, because there is nothing to decide about them.
+func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, j := range c.ownerCache.jobs {
+		since := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
+		if !awaitsFirstPod(j) || now.Sub(since) < firstPodGrace {
+			continue
+		}
+		queue := ray.Queue(j.Labels)
+		owners, _ := c.ownerCache.lineageOf(j)
+		for _, o := range owners {
+			queue = cmp.Or(ray.Queue(o.labels), queue)
+		}
+		queue = cmp.Or(queue, ray.Queue(j.Spec.Template.Labels))
+		if !c.willSchedule(&j.Spec.Template.Spec, queue) {
+			continue
+		}
+		template := &corev1.Pod{Spec: *j.Spec.Template.Spec.DeepCopy()}
+		snapshot.SetDefaultRequests(&template.Spec)
+		pods := int(podsAtOnce(j))
+		gangs = append(gangs, &snapshot.Gang{
+			ID:           gangID(j.Namespace, "Job", j.Name, string(j.UID)),
+			APIVersion:   "batch/v1",
+			Kind:         "Job",
+			Namespace:    j.Namespace,
+			Name:         j.Name,
+			UID:          string(j.UID),
+			Created:      j.CreationTimestamp.Time,
+			PendingSince: since,
+			Queue:        cmp.Or(queue, c.config.DefaultQueue),
+			Groups:       []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: fit.Requests(template)}},
+		})
+	}
+	return gangs
+}
+
+// awaitsFirstPod reports whether the Job controller should create pods for a Job, and has not created any. The submitter of a RayJob does
+// not count, because it is part of that RayJob's gang.
+func awaitsFirstPod(j *batchv1.Job) bool {
+	s := &j.Status
+	return s.Active+s.Succeeded+s.Failed+ptr.Deref(s.Terminating, 0) == 0 && podsAtOnce(j) > 0 &&
+		!ptr.Deref(j.Spec.Suspend, false) && j.DeletionTimestamp == nil && endOfJob(j) == nil &&
+		ptr.Deref(j.Spec.ManagedBy, batchv1.JobControllerName) == batchv1.JobControllerName && controllerOf(j, "RayJob") == ""
+}
+
+func podsAtOnce(j *batchv1.Job) int32 {
+	parallelism := ptr.Deref(j.Spec.Parallelism, 1)
+	return min(parallelism, ptr.Deref(j.Spec.Completions, parallelism))
+}
+
+// willSchedule reports whether the pods of a template will be for capmgr. queue is the queue label of their workload.
+func (c *settings) willSchedule(spec *corev1.PodSpec, queue string) bool {
+	isAssigned := c.config.Webhook != nil && c.config.Webhook.ScheduleByQueueLabel && queue != "" &&
+		cmp.Or(spec.SchedulerName, corev1.DefaultSchedulerName) == corev1.DefaultSchedulerName
+	return c.schedulerNames[spec.SchedulerName] || isAssigned
+}

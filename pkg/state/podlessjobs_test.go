@@ -1,0 +1,41 @@
+package state_test
+
+import (
+	"testing"
+
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+func TestJobsWithoutPods(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*batchv1.Job)
+		listed bool
+	}{
+		"no pods":            {func(*batchv1.Job) {}, true},
+		"only a queue label": {func(j *batchv1.Job) { j.Spec.Template.Spec.SchedulerName = corev1.DefaultSchedulerName }, true},
+		"another scheduler":  {func(j *batchv1.Job) { j.Spec.Template.Spec.SchedulerName = "volcano" }, false},
+		"just resumed":       {func(j *batchv1.Job) { j.Status.StartTime = new(metav1.NewTime(noon)) }, false},
+		"with pods":          {func(j *batchv1.Job) { j.Status.Active = 2 }, false},
+		"between retries":    {func(j *batchv1.Job) { j.Status.Failed = 1 }, false},
+		"suspended":          {func(j *batchv1.Job) { j.Spec.Suspend = new(true) }, false},
+		"paused":             {func(j *batchv1.Job) { j.Spec.Parallelism = new(int32(0)) }, false},
+		"run elsewhere":      {func(j *batchv1.Job) { j.Spec.ManagedBy = new("kueue.x-k8s.io/multikueue") }, false},
+		"past its deadline": {func(j *batchv1.Job) {
+			j.Status.Conditions = []batchv1.JobCondition{{Type: batchv1.JobFailed, Status: corev1.ConditionTrue}}
+		}, false},
+	} {
+		c := newTestCluster(t, func(c *v1alpha1.Config) { c.Webhook = &v1alpha1.WebhookConfiguration{ScheduleByQueueLabel: true} })
+		j := &batchv1.Job{ObjectMeta: meta("train", nil, ""), Spec: batchv1.JobSpec{Parallelism: new(int32(2)), Template: template("1")}}
+		j.Labels = map[string]string{v1alpha1.QueueLabel: "nlp"}
+		test.change(j)
+		c.Jobs().OnAdd(j, false)
+		gangs := c.JobsWithoutPods(noon)
+		if (len(gangs) > 0) != test.listed || test.listed && (gangs[0].Queue != "nlp" || gangs[0].Groups[0].Min != 2) {
+			t.Errorf("%s: got %+v", name, gangs)
+		}
+	}
+}
