@@ -65,6 +65,7 @@ func ofController(
 		client.MatchingLabelsSelector{Selector: labels}); err != nil {
 		return plan.Status{}, fmt.Errorf("list the pods of %s: %w", what, err)
 	}
+	var own []*corev1.Pod
 	var pods []*plan.Status
 	reader := newOwnerReader(c)
 	for i := range list.Items {
@@ -83,29 +84,32 @@ func ofController(
 			return v, err
 		}
 		v.Queue, v.Provisional = cmp.Or(v.Queue, ray.Queue(o.GetLabels())), v.Reason == ""
-		pods = append(pods, &v)
+		own, pods = append(own, p), append(pods, &v)
 	}
 	if len(pods) == 0 {
-		return withoutPods(ctx, c, refOf(kind, o), ray.Queue(o.GetLabels()), slices.Sorted(maps.Keys(owners)))
+		return withoutPods(ctx, c, refOf(kind, o), o, slices.Sorted(maps.Keys(owners)))
 	}
 	v := plan.ForController(refOf(kind, o), pods)
 	if v.Provisional {
-		return v, fmt.Errorf("%s: %s, and the others have no scheduling status: "+
-			"capmgr is not running, or another scheduler is responsible", what, v.Message)
+		return v, errPodsWithoutStatus(what, v.Message, own)
 	}
 	return v, nil
 }
 
 // withoutPods returns a status for a controller that has no pods. It quotes the latest warning, such as FailedCreate, about the
 // objects that should have created them.
-func withoutPods(ctx context.Context, c client.Client, o snapshot.ObjectRef, queue string, creators []types.UID) (plan.Status, error) {
+func withoutPods(ctx context.Context, c client.Client, o snapshot.ObjectRef, object metav1.Object, creators []types.UID) (plan.Status, error) {
 	warning, err := latestWarning(ctx, c, o.Namespace, creators)
 	if err != nil {
 		return plan.Status{}, err
 	}
 	if warning == nil {
-		return plan.Status{}, fmt.Errorf("%s %s/%s has no pods: see its events, or scale it up", strings.ToLower(o.Kind), o.Namespace, o.Name)
+		what := fmt.Sprintf("%s %s/%s", strings.ToLower(o.Kind), o.Namespace, o.Name)
+		if isNew(object) {
+			return plan.Status{}, errTooNew(what)
+		}
+		return plan.Status{}, fmt.Errorf("%s has no pods: see its events, or scale it up", what)
 	}
 	text := message.Plain("it has no pods").And("%s: %s", warning.Reason, fromCondition(warning.Message))
-	return plan.Status{Gang: o, Queue: queue, Reason: plan.GangIncomplete, Message: text}, nil
+	return plan.Status{Gang: o, Queue: ray.Queue(object.GetLabels()), Reason: plan.GangIncomplete, Message: text}, nil
 }

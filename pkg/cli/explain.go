@@ -245,8 +245,7 @@ func stored(kind schema.GroupVersionKind, o client.Object) (plan.Status, error) 
 	what := fmt.Sprintf("%s %s/%s", strings.ToLower(kind.Kind), o.GetNamespace(), o.GetName())
 	text := o.GetAnnotations()[v1alpha1.StatusAnnotation]
 	if text == "" {
-		return plan.Status{}, fmt.Errorf(
-			"%s has no scheduling status: capmgr is not running, or another scheduler is responsible", what)
+		return plan.Status{}, errNoStatus(what, o, notResponsible)
 	}
 	v, err := plan.Annotations{Status: text, Details: o.GetAnnotations()[v1alpha1.DetailsAnnotation]}.Parse()
 	if err != nil {
@@ -296,8 +295,7 @@ func ofPod(ctx context.Context, c cluster, namespace, name string) (plan.Status,
 	}
 	v, _, err := reader.statusOf(ctx, pod, owners, "pod "+namespace+"/"+name, "spec.schedulerName")
 	if err == nil && v.Reason == "" {
-		return v, fmt.Errorf("pod %s/%s has no scheduling status: "+
-			"capmgr is not running, or another scheduler is responsible", namespace, name)
+		return v, errNoStatus("pod "+namespace+"/"+name, pod, notResponsible)
 	}
 	return v, err
 }

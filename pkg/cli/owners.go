@@ -152,8 +152,7 @@ func ofOwner(ctx context.Context, c cluster, namespace string, target Target) ([
 		v.Message = v.Message.And("it is split between schedulers: %s", strings.Join(names, " and "))
 	}
 	if v.Provisional {
-		return nil, fmt.Errorf("%s: %s, and the others have no scheduling status: "+
-			"capmgr is not running, or another scheduler is responsible", what, v.Message)
+		return nil, errPodsWithoutStatus(what, v.Message, below)
 	}
 	return append(all, v), nil
 }

@@ -42,8 +42,7 @@ func ofPodGroup(ctx context.Context, c cluster, namespace, name string) (plan.St
 	}
 	scheduled := meta.FindStatusCondition(g.Status.Conditions, v1alpha1.ConditionScheduled)
 	if scheduled == nil {
-		return plan.Status{}, fmt.Errorf("podgroup %s/%s has no scheduling status: "+
-			"it has no pods, capmgr is not running, or another scheduler is responsible", namespace, name)
+		return plan.Status{}, errNoStatus("podgroup "+namespace+"/"+name, g, "it has no pods, "+notResponsible)
 	}
 	queue, err := queueOfPodGroup(ctx, c, g)
 	return plan.Status{
