@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -41,7 +42,8 @@ were considered when the status last changed, and why the pods do not fit on eac
 For a Deployment or StatefulSet, it prints how many pods run, and the most common reason why the others wait. For a
 RayService that is being upgraded, the new cluster comes first.
 
-For a queue, it prints the GPUs in use, every limit that applies and where it is set, and mistakes in the queue.
+For a queue, it prints the GPUs in use, what it has spent of its monthly budget, every limit that applies and where it is
+set, and mistakes in the queue.
 
 For a node group, it prints the nodes, limits, price, boot time and launch failures. This needs access to the cloud.
 
@@ -91,8 +93,10 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if err := kube.CheckServer(rc); err != nil {
 		return err
 	}
+	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
+	manager.userNamespace = flags.userNamespace()
 	if target.Kind == "queue" {
-		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name)
+		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name, func() []usage.Budget { return manager.budgets(cmd.Context()) })
 	}
 	config := sync.OnceValues(func() (*v1alpha1.Config, error) { return ConfigOf(cmd) })
 	if cmd.Flags().Changed("config") { // Unlike a ConfigMap that the user may not read, a wrong file must not be ignored.
@@ -105,8 +109,6 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	if err != nil {
 		return err
 	}
-	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
-	manager.userNamespace = flags.userNamespace()
 	manager.withAllNames(cmd.Context(), statuses)
 	manager.withAllLimits(cmd.Context(), statuses)
 	return printWithRequests(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), statuses)

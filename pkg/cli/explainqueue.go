@@ -18,19 +18,25 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // queueExplanation has the usage of a queue and every limit that applies to it.
 type queueExplanation struct {
-	Name          string       `json:"name"`
-	AllocatedGPUs float64      `json:"allocatedGPUs"`
-	RequestedGPUs float64      `json:"requestedGPUs"`
-	QuotaGPUs     float64      `json:"quotaGPUs"`
-	Limits        []queueLimit `json:"limits,omitempty"`
-	Notes         []string     `json:"notes,omitempty"`
+	Name          string         `json:"name"`
+	AllocatedGPUs float64        `json:"allocatedGPUs"`
+	RequestedGPUs float64        `json:"requestedGPUs"`
+	QuotaGPUs     float64        `json:"quotaGPUs"`
+	Limits        []queueLimit   `json:"limits,omitempty"`
+	Notes         []string       `json:"notes,omitempty"`
+	Budgets       []usage.Budget `json:"budgets,omitempty"`
 
+	// path has the queue and its ancestors, starting with the queue itself.
+	path []string
+	// hasAllLimits is false if the configuration or an ancestor could not be read.
+	hasAllLimits bool
 	// noPurchases has the reasons why capmgr never buys nodes for the queue. They are among the notes too.
 	noPurchases []string
 }
@@ -43,7 +49,7 @@ type queueLimit struct {
 
 // explainQueue prints a queue of the cluster. It tolerates missing permissions for the ancestors and the configuration, because
 // members of a team often may not read them.
-func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) error {
+func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string, budgets func() []usage.Budget) error {
 	queues := map[string]*queuev2.Queue{}
 	for next := name; next != "" && queues[next] == nil; next = queues[next].Spec.ParentQueue {
 		q := &queuev2.Queue{}
@@ -64,7 +70,7 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string) e
 	if err != nil && !isHidden(err) {
 		return err
 	}
-	return p.Queue(name, queues, config)
+	return p.Queue(name, queues, config, budgets)
 }
 
 // queueNames returns the names of the cluster's queues, or nil if they cannot be listed.
@@ -105,12 +111,15 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 	}
 	e.addMistakes(q, queues)
 	e.addConfiguration(config, path, annotated, hasBudget)
+	e.path, e.hasAllLimits = path, config != nil && queues[path[len(path)-1]] != nil
 	return e
 }
 
-// Queue prints the usage and the limits of a queue, including the limits of its ancestors. config may be nil.
-func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) error {
+// Queue prints the usage and the limits of a queue, including the limits of its ancestors. config may be nil. budgets returns the
+// known spending of all queues, and is called only if a monthly budget may apply.
+func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config, budgets func() []usage.Budget) error {
 	e := explanationOf(name, queues, config)
+	e.addSpending(budgets)
 	if p.JSON {
 		return PrintJSON(p.Out, e)
 	}
@@ -120,6 +129,9 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	}
 	fmt.Fprintf(out, "queue/%s\n\n  GPUs: %.6g in use, %.6g requested, %s guaranteed.\n", name, e.AllocatedGPUs,
 		e.RequestedGPUs, quota)
+	for _, b := range e.Budgets {
+		fmt.Fprintf(out, "  %s.\n", spendingText(b))
+	}
 	for _, note := range e.Notes {
 		if !strings.HasSuffix(note, "?") && !strings.HasSuffix(note, "}'") { // A period would be copied with the command.
 			note += "."

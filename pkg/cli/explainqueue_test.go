@@ -14,7 +14,10 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 )
+
+func noBudgets() []usage.Budget { return nil }
 
 func TestQueueWithInvalidParent(t *testing.T) {
 	c := interceptor.NewClient(nil, interceptor.Funcs{
@@ -28,7 +31,7 @@ func TestQueueWithInvalidParent(t *testing.T) {
 	})
 	cmd, out := &cobra.Command{}, &strings.Builder{}
 	cmd.Flags().String("config", "../../deploy/eks/config.yaml", "")
-	err := explainQueue(cmd, Printer{Out: out}, c, "team")
+	err := explainQueue(cmd, Printer{Out: out}, c, "team", noBudgets)
 	if err != nil || !strings.Contains(out.String(), `"a/b\nc" does not exist`) {
 		t.Errorf("got %v and\n%s", err, out)
 	}
@@ -44,7 +47,8 @@ func TestMisspelledQueue(t *testing.T) {
 			return nil
 		},
 	})
-	if err := explainQueue(&cobra.Command{}, Printer{}, c, "reserch"); err == nil || !strings.HasSuffix(err.Error(), "did you mean research?") {
+	err := explainQueue(&cobra.Command{}, Printer{}, c, "reserch", noBudgets)
+	if err == nil || !strings.HasSuffix(err.Error(), "did you mean research?") {
 		t.Errorf("got %v", err)
 	}
 }

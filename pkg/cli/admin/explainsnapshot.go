@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -124,7 +125,21 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 			q.Status = execute.QueueStatus(q.Status, status, s.Time)
 		}
 	}
-	return p.Queue(name, queues, s.Config)
+	return p.Queue(name, queues, s.Config, func() []usage.Budget { return budgetsOf(s, next) })
+}
+
+// budgetsOf returns the monthly budgets in a plan. It returns nil if the snapshot does not say what has been spent.
+func budgetsOf(s *simulate.ClusterSnapshot, p *plan.Plan) (all []usage.Budget) {
+	add := func(queue string, b *plan.BudgetStatus) {
+		if b != nil && s.PastUsage != nil {
+			all = append(all, usage.Budget{Queue: queue, Allowed: b.Allowed, Spent: b.Spent, Forecast: b.Forecast})
+		}
+	}
+	for _, q := range p.Queues {
+		add(q.Name, q.Budget)
+	}
+	add("", p.Budget)
+	return all
 }
 
 // gangOf returns the gang that a pod or TrainJob belongs to. Any other workload is returned unchanged. The argument and the

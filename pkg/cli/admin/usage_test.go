@@ -64,3 +64,13 @@ c,vision,5400,2400,2,1
 		t.Errorf("the simulation needs %.2f GPU-hours, and the cluster has used %.2f", simulated.GPUHours, used)
 	}
 }
+
+func TestExplainQueueShowsItsSpending(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	p.pass(time.Hour)
+	out := prints(t, "explain --playground queue/research", "This month, queue research has spent $", " of $9,000.00")
+	if strings.Contains(out, "spent $0.00") || strings.Contains(out, "serving") {
+		t.Errorf("got\n%s", out)
+	}
+	prints(t, "explain --playground queue/research -o json", `"spentMicroDollars"`)
+}

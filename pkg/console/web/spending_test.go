@@ -154,3 +154,18 @@ func TestUsageRefusals(t *testing.T) {
 	expect("/ui/spending/", "none", http.StatusUnauthorized)
 	expect("/ui/usage.json?by=user", "", http.StatusBadRequest)
 }
+
+func TestBudgetsAreShownToTheirTeams(t *testing.T) {
+	in := incidents.Named("unused-gpus")
+	in.Plan.Queue("vision").Budget = &plan.BudgetStatus{Allowed: 1_234_000_000}
+	for _, namespace := range []string{"vision", "speech"} {
+		s, url := start(t, in, func(n string) bool { return n == namespace })
+		l := incidents.Ledger(in.Snapshot, 10*ledger.Day)
+		s.Ledger = func() *ledger.Ledger { return l }
+		s.Record(in.Snapshot, in.Plan)
+		status, body := get(t, url+"/ui/budgets.json")
+		if status != http.StatusOK || strings.Contains(body, `"allowedMicroDollars":1234000000`) != (namespace == "vision") {
+			t.Errorf("namespace %s: got %d: %s", namespace, status, body)
+		}
+	}
+}

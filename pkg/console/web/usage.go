@@ -63,3 +63,21 @@ func (s *Server) usageFor(r *http.Request) (*usage.Report, error) {
 	}
 	return report, nil
 }
+
+// serveBudgets answers `capmgr explain queue`.
+func (s *Server) serveBudgets(w http.ResponseWriter, r *http.Request) {
+	last, _, err := s.readFor(r)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	l, v, err := s.ledgerFor(r, last.overview)
+	if err != nil {
+		s.fail(w, r, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	if err := json.NewEncoder(w).Encode(s.reporter.Month(l, last.input, v).Budgets()); err != nil {
+		s.Log.V(1).Info("Failed to send the budgets", "err", err.Error())
+	}
+}
