@@ -162,7 +162,7 @@ func refusalText(r *scaling.Refusal) message.Text {
 	case r.WastesGPUs:
 		return message.Plain("GPU nodes are not bought for pods without GPUs")
 	case r.Limit.Kind == scaling.MaxNodesOfGroup, r.Limit.Kind == scaling.MaxNodesOfQueue:
-		return message.Format("there are already %d of at most %s", r.Limit.Used, plan.Count(int(r.Limit.Allowed), "node"))
+		return tooFewNodesText(r.Limit)
 	case r.Limit.Kind == scaling.NotConfigured:
 		return message.Plain("the queue is not configured to buy nodes")
 	case r.Limit.Kind == scaling.MaxMonthlyCost:
@@ -171,4 +171,20 @@ func refusalText(r *scaling.Refusal) message.Text {
 		return message.Format("at %s/h per node, the purchase would exceed %s", r.Limit.Group.Price, Setting(r.Limit))
 	}
 	return message.Format("the purchase would exceed %s", Setting(r.Limit))
+}
+
+// tooFewNodesText says why a limit on the number of nodes in a group does not allow a purchase.
+func tooFewNodesText(l *scaling.ExceededLimit) message.Text {
+	limit := "the limit"
+	if l.Kind == scaling.MaxNodesOfQueue {
+		limit = "the queue's limit"
+	}
+	switch {
+	case l.Used == 0:
+		return message.Format("the pods need %s, but %s is %d", plan.Count(l.Count, "node"), limit, l.Allowed)
+	case l.Used >= l.Allowed:
+		return message.Format("%s of %s is reached", limit, plan.Count(int(l.Allowed), "node"))
+	}
+	return message.Format("the pods need %s, but %s of %d leaves room for only %d",
+		plan.Count(l.Count, "more node"), limit, l.Allowed, l.Allowed-l.Used)
 }
