@@ -2570,6 +2570,9 @@ spec:
       variables.isKubeRay
     reason: Forbidden
     message: you may not use this queue; ask its administrator for the verb "use" on queues.scheduling.run.ai
+    messageExpression: >-
+      'you may not use this queue (' + [variables.queues1, variables.queues2].filter(names, names.size() > 0)
+        .map(names, string(names[0])).join(' or ') + '); ask its administrator for the verb "use" on queues.scheduling.run.ai'
   - expression: >-
       [variables.queues3, variables.queues4].all(names, names.size() == 0 ||
         authorizer.group('scheduling.run.ai').resource('queues').name(names[0]).check('use').allowed()) &&
@@ -2582,6 +2585,9 @@ spec:
       variables.isKubeRay
     reason: Forbidden
     message: you may not use this priority class; ask an administrator for the verb "use" on priorityclasses.scheduling.k8s.io
+    messageExpression: >-
+      'you may not use this priority class (' + [variables.classes1, variables.classes2].filter(names, names.size() > 0)
+        .map(names, string(names[0])).join(' or ') + '); ask an administrator for the verb "use" on priorityclasses.scheduling.k8s.io'
   - expression: >-
       [variables.classes3, variables.classes4].all(names, names.size() == 0 ||
         authorizer.group('scheduling.k8s.io').resource('priorityclasses').name(names[0]).check('use').allowed()) &&

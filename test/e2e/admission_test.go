@@ -128,6 +128,15 @@ func TestAdmissionOfOtherWork(t *testing.T) {
 	b.awaitAdmission(t, "policies.enforce", func(breaksRules bool, err error, _ string) bool {
 		return breaksRules == (err != nil)
 	})
+	for want, object := range map[string]client.Object{
+		"you may not use this queue (team-a);":             rayClusterInQueue("team", "team-a", 8),
+		"you may not use this priority class (inference);": rayClusterWithGroupClass("inference"),
+		"(train or build);":                                rayClusterWithClasses("train", "build"),
+	} {
+		if _, err := b.try(t.Context(), member, object); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a denial with %q", err, want)
+		}
+	}
 
 	render := func(value string) string {
 		return b.helm(t, "template", "capmgr", filepath.Join(b.root, "deploy", "chart"), "--set="+value)
