@@ -45,6 +45,7 @@ var rules = []struct {
 	{"", `helm upgrade .*observability`, Nowhere, "needs the Prometheus Operator; make verify-alerts checks the files"},
 	{"", `capmgr (status|ui|usage|plan -f)\b`, Nowhere, "needs a pod of capmgr"},
 	{"", `kubectl .* eks test-launch`, Nowhere, "needs a pod of capmgr; TestTestLaunch in test/e2e runs the command"},
+	{"", `kubectl .* /capmgr version`, Nowhere, "needs a pod of capmgr"},
 	{"", `kubectl port-forward |curl `, Nowhere, "needs a real Ray head"},
 
 	{"docs/karpenter.md", `kubectl apply .*nodepool.yaml`, Nowhere, "needs Karpenter's provider for AWS"},

@@ -191,7 +191,7 @@ func section(t *testing.T, page, title string) (commands []docs.Command) {
 	pages, err := docs.ReadPages("../..")
 	for _, p := range pages {
 		for _, c := range p.Commands() {
-			if c.Page == page && c.Section == title {
+			if place, _ := c.Place(); c.Page == page && c.Section == title && place != docs.Nowhere {
 				commands = append(commands, c)
 			}
 		}
