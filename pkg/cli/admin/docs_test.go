@@ -3,7 +3,9 @@ package admin
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/test/docs"
@@ -46,6 +48,31 @@ func TestDocumentedCommands(t *testing.T) {
 			if err := c.Run(t.Context(), dir, append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"))); err != nil {
 				t.Error(err)
 			}
+		}
+	}
+}
+
+// TestSpotForOneTeam tries the configuration in docs/teams.md.
+func TestSpotForOneTeam(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/teams.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, recipe, _ := strings.Cut(string(page), "```yaml\n")
+	recipe, _, _ = strings.Cut(recipe, "```")
+	p := startPlayground(t, playgroundOptions{})
+	p.write("config.yaml", recipe+"\ndefaultQueue: default\n")
+	for name, flags := range map[string]string{"nlp": " --max-hourly-cost 20", "robotics": " --max-hourly-cost 10", "speech": ""} {
+		p.write(name+".yaml", prints(t, "create queue --dry-run=client --gpus 4 "+name+flags))
+	}
+	p.pass(10 * time.Minute)
+	for _, queue := range []string{"nlp", "robotics", "speech"} {
+		file := filepath.Join(t.TempDir(), "job.yaml")
+		if err := os.WriteFile(file, []byte(job("new", queue, "4", "1h")), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if out := prints(t, "plan --playground -f "+file, "g5-xlarge"); strings.Contains(out, "g5-xlarge-spot") != (queue == "nlp") {
+			t.Errorf("queue %s: got\n%s", queue, out)
 		}
 	}
 }
