@@ -125,7 +125,12 @@ var missingPods = newPhrase("", `<n> of <n> <pods>`, nil).pattern
 func checkMissing(s statement) {
 	for _, s.words = range missingPods.FindAllStringSubmatch(s.words[0], -1) {
 		roles := s.gang.rolesCalled(s.words[3])
-		isOneOf(s, 1, count(roles, func(r *role) int { return max(0, r.minimum-r.members()) }))
+		isOneOf(s, 1, count(roles, func(r *role) int {
+			if r.segmentSize > 0 && r.members() >= r.minimum { // The pods of another segment do not complete a broken one.
+				return len(without(r.next(r.minimum-len(r.running)), r.pending))
+			}
+			return max(0, r.minimum-r.members())
+		}))
 		isOneOf(s, 2, count(roles, func(r *role) int { return r.minimum }))
 	}
 }

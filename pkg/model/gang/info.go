@@ -170,7 +170,9 @@ func (i *Info) classify(grp *snapshot.Subgroup) {
 		})
 	}
 	for _, replica := range pending {
-		if missing > 0 {
+		// If a replica is larger than the gap in a minimum of whole replicas, the gap belongs to another replica whose pods are still being
+		// created. Filling it would make the gang wait for more than it needs.
+		if missing >= len(replica) || missing > 0 && grp.Min%len(replica) != 0 {
 			i.Missing = append(i.Missing, replica...)
 			missing -= len(replica)
 		} else {
