@@ -285,7 +285,7 @@ func (s *search) Cost() []int64 {
 	for _, v := range s.victims {
 		all, busy = all.plus(v.cost), max(busy, v.cost.busy)
 		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil &&
-			own.Quota.Exceeded(own.Allocated.Add(own.Leaving), v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
+			own.Quota.Exceeded(own.Occupied, v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
 			withinQuota++
 		}
 		for _, p := range v.Pods {

@@ -61,6 +61,9 @@ type Queue struct {
 	// Leaving is used by pods that are being evicted. It is no longer part of Allocated, but it is not free for other pods yet.
 	Leaving snapshot.Resources
 
+	// Occupied is the sum of Allocated and Leaving when the decision began. It leaves out the capacity that the decision gives to the queue.
+	Occupied snapshot.Resources
+
 	// Terminating is used by pods that have been deleted.
 	Terminating snapshot.Resources
 	// Lingering is used by deleted pods that terminate so slowly that they are not worth waiting for.
