@@ -104,12 +104,18 @@ func (o *Offer) backOff(now time.Time) {
 	}
 	o.Unavailable, o.Backoff, o.Until = BackingOff, b, b.Until
 	o.offerDelivered(now)
-	switch retry := b.Last.Add(reservedPause); {
-	case o.reserved == nil:
-	case b.Cause != snapshot.InsufficientCapacity && b.Cause != snapshot.QuotaExceeded:
+	if b.Cause == SpotInterrupted {
 		o.reserved = nil
-	case b.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
-		o.reserved, o.Until = nil, retry
+	}
+	// The longest back-off may be for the account's quota, while a later launch of the reserved instances has been refused too.
+	for _, f := range o.Group.LaunchFailures {
+		switch retry := f.Last.Add(reservedPause); {
+		case o.reserved == nil || !now.Before(endOfPause(f, o.Group.LaunchFailures)):
+		case f.Cause != snapshot.InsufficientCapacity && f.Cause != snapshot.QuotaExceeded:
+			o.reserved = nil
+		case f.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
+			o.reserved, o.Until = nil, retry
+		}
 	}
 }
 
