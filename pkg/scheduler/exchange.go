@@ -36,8 +36,12 @@ func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
 		if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
 			return facts.Result{}
 		}
-		d.holdRoom(item)
-		d.recordEvictions(g, nil, victims, false)
+		placed := item
+		if !d.awaitTerminating(item).Holds { // If the emptied nodes suit the item after all, this is an eviction like any other.
+			placed = nil
+			d.holdRoom(item)
+		}
+		d.recordEvictions(g, placed, victims, false)
 		return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 	}
 }
