@@ -77,13 +77,16 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
 }
 
-// holdForRelocated holds capacity for pods that were evicted because they fit elsewhere, until their replacements exist.
+// holdForRelocated holds capacity and quota for pods that were evicted because they fit elsewhere, until their replacements exist.
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
 		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
 		pods := r.Pods
 		if k >= 0 {
 			pods = d.awaitingRestart(d.ordered[k], r)
+			d.queues.Use(d.ordered[k], gang.Sum(pods), snapshot.Resources{})
+		} else if len(pods) > 0 && d.gangs[pods[0].Gang] != nil {
+			d.queues.Use(d.gangs[pods[0].Gang], gang.Sum(pods), snapshot.Resources{})
 		}
 		elsewhere := cluster.Search{UpTo: cluster.Terminating, Admit: d.admitTo(r.Destinations)}
 		if len(r.Destinations) == 0 {
