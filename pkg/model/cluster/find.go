@@ -58,7 +58,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			if !n.suffices(p, request, false) || s.HasTopology() && m.Excludes(p, n.Node, s) {
 				continue
 			}
-			switch reason, err := m.fits(p, n.Node, s, false); {
+			switch reason, err := m.fits(p, n.Node, s, p.Node != ""); { // A pod that is moved starts again only after the evictions.
 			case err != nil:
 				return nil, err
 			case reason == "":
