@@ -26,6 +26,10 @@ func growthOf(g *snapshot.Gang, d demand) (later growth) {
 		if w := role.Workers; w != nil && w.UserMaxReplicas*w.Hosts > role.Min && count == 0 && g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 			count = w.UserMaxReplicas*w.Hosts - role.Min // Ray's autoscaler asks for workers only after the head has started.
 		}
+		if count > 0 { // Elastic pods that are being placed do not come later.
+			others := slices.DeleteFunc(slices.Clone(d.pods), func(p *snapshot.Pod) bool { return p.Group == role.Name })
+			count -= max(0, len(d.pods)-len(others)-role.Min)
+		}
 		if at := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return count > 0 && p.Group == role.Name }); at >= 0 {
 			pod = g.Members[at]
 		}
