@@ -36,14 +36,25 @@ func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
 		if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
 			return facts.Result{}
 		}
-		placed := item
-		if !d.awaitTerminating(item).Holds { // If the emptied nodes suit the item after all, this is an eviction like any other.
-			placed = nil
-			d.holdRoom(item)
-		}
-		d.recordEvictions(g, placed, victims, false)
-		return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
+		return d.useVacated(item, victims)
 	}
+}
+
+// useVacated holds the nodes that some victims leave empty. If these nodes suit the item after all, this is an eviction like any other.
+func (d *decision) useVacated(item *queue.Item, victims []*preempt.Victim) facts.Result {
+	var placed *queue.Item
+	var err error
+	if d.awaitTerminating(item).Holds {
+		placed = item
+		victims, err = d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
+	} else {
+		d.holdRoom(item)
+	}
+	if err != nil {
+		return failure(err)
+	}
+	d.recordEvictions(item.Gang, placed, victims, false)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 }
 
 // neededForRoom returns the victims without which an item cannot buy its nodes, and takes back the eviction of the others. It returns nil
