@@ -18,7 +18,8 @@ import (
 // mayStopWork reports whether unfinished work may be evicted for an item now.
 func (d *decision) mayStopWork(item *queue.Item) bool {
 	g := item.Gang
-	if item.Unit != nil && g.Ray.NeedsAllPodsToStart || !d.mayEvict(item) {
+	// An idle gang does not evict in order to grow, because its victims could take the GPUs back at once.
+	if item.Unit != nil && (g.Ray.NeedsAllPodsToStart || slices.Contains(d.reclaimable, g)) || !d.mayEvict(item) {
 		return false
 	}
 	return g.VictimsEvictedAt.IsZero() || len(d.outcome(g).Bind) > 0 ||
