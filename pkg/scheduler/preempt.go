@@ -294,7 +294,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
-			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || p.EvictionBlocked
+			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || d.victims.ExceedsBudget(p)
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
 				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{

@@ -222,3 +222,8 @@ func (x *Index) mark(v *Victim, sign int) {
 	count(sign)
 	x.Journal.Record(func() { count(-sign) })
 }
+
+// ExceedsBudget reports whether the API server may refuse to evict a victim's pod, given all evictions of the decision.
+func (x *Index) ExceedsBudget(p *snapshot.Pod) bool {
+	return p.EvictionBlocked || p.DisruptionBudget != "" && x.disruptions[p.Namespace+"/"+p.DisruptionBudget] > p.DisruptionsAllowed
+}
