@@ -29,6 +29,8 @@ type Cluster struct {
 	IsAdmitted func(*gang.Info) bool
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
+
+	looksAhead bool // Now is in the future, and the search only tries out what would happen then.
 }
 
 // Preemptor describes the pods of a gang that need capacity which other pods are using.
@@ -108,10 +110,26 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 		c.Journal.Rollback(checkpoint)
 		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
 		if err != nil || !s.hasRegrets || len(forLimits) == 0 || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
-			return nil, s.protected, err
+			return nil, s.obstacle(p), err
 		}
 		s.passedOver = append(s.passedOver, forLimits[0])
 	}
+}
+
+// obstacle returns the protection to report after a search has failed. A PodDisruptionBudget that is going to time out is reported only if
+// the search will not fail anyway by then, because users would otherwise wait for that time in vain.
+func (s *search) obstacle(p Preemptor) *Protection {
+	first := s.protected
+	if first == nil || first.Until.IsZero() || first.MinRuntime > 0 || first.LosesMore || first.QueueError || s.looksAhead {
+		return first
+	}
+	defer s.Journal.Rollback(s.Journal.Checkpoint())
+	then := s.Cluster
+	then.Now, then.RequeueAt, then.looksAhead = first.Until, func(time.Time) {}, true
+	if victims, next, _ := then.Evict(p); victims == nil && next == nil { // An error will be reported when that time has come.
+		return nil
+	}
+	return first
 }
 
 // finish completes a placement of all pods, or rejects it.
