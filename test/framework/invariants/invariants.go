@@ -123,7 +123,7 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 	for _, p := range w.pods {
 		switch {
 		case terminated(p):
-		case p.Spec.NodeName == n.Name && w.owns(r, p):
+		case (p.Spec.NodeName == n.Name || w.willBind(p, n)) && w.owns(r, p):
 			return false
 		case p.Spec.NodeName == n.Name:
 			free = free.Sub(fit.Requests(p))
@@ -133,6 +133,14 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 	}
 	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
 	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
+}
+
+// willBind reports whether any step of the plan binds a pod to a node. The order of the binds has no meaning.
+func (w *objects) willBind(p *corev1.Pod, n *corev1.Node) bool {
+	return slices.ContainsFunc(w.steps, func(step plan.Step) bool {
+		b, _ := step.(plan.Bind)
+		return slices.ContainsFunc(b.Assignments, func(a plan.Assignment) bool { return a.UID == string(p.UID) && a.Node == n.Name })
+	})
 }
 
 // checkGang checks that a gang that has just started has its minimum. A gang that was already running is not checked, because it keeps the

@@ -16,6 +16,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -31,11 +32,15 @@ type objects struct {
 	devices     map[string]int              // devices counts, for each node, the devices that a DRA driver announces.
 	owners      map[types.UID]metav1.Object // owners holds the owners whose labels name the queue of their pods.
 	controllers map[types.UID]types.UID     // The controller of each object that has one.
+
+	// steps has the steps of the plan that is being applied, if there is one.
+	steps []plan.Step
 }
 
 func (w *World) list() *objects {
 	all := &objects{w.World, map[types.NamespacedName]*corev1.Pod{}, map[types.NamespacedName]*rayv1.RayCluster{},
-		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{}, map[types.UID]types.UID{}}
+		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{},
+		map[types.UID]types.UID{}, nil}
 	for _, o := range w.Objects.Objects() {
 		if controller := metav1.GetControllerOfNoCopy(o); controller != nil {
 			all.controllers[o.GetUID()] = controller.UID

@@ -56,7 +56,9 @@ func (w *World) Apply(p *plan.Plan) error {
 
 func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
 	skipped := len(w.Skipped())
-	violation := w.list().checkBefore(step)
+	before := w.list()
+	before.steps = p.Steps
+	violation := before.checkBefore(step)
 	err := w.ApplyStep(p, step)
 	skipped = len(w.Skipped()) - skipped
 	switch s := step.(type) {
