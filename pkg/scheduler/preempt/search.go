@@ -56,6 +56,11 @@ type Protection struct {
 	Until      time.Time // This is when the protection ends, or zero if that is unknown.
 }
 
+// TimesOut reports whether a PodDisruptionBudget protects the victim until the preemptor has waited for long enough. p may be nil.
+func (p *Protection) TimesOut() bool {
+	return p != nil && !p.Until.IsZero() && p.MinRuntime == 0 && !p.LosesMore && !p.QueueError
+}
+
 // search finds the victims of one preemptor. It is the cluster.Supplier of the preemptor's placement, which tells it for
 // which pod, and in which domains, room is needed.
 type search struct {
@@ -120,7 +125,7 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 // the search will not fail anyway by then, because users would otherwise wait for that time in vain.
 func (s *search) obstacle(p Preemptor) *Protection {
 	first := s.protected
-	if first == nil || first.Until.IsZero() || first.MinRuntime > 0 || first.LosesMore || first.QueueError || s.looksAhead {
+	if !first.TimesOut() || s.looksAhead {
 		return first
 	}
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
