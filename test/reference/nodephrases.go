@@ -177,7 +177,7 @@ func checkMostGPUs(s statement) {
 func checkUsable(s statement) {
 	usable, requested, complete := 0, 0, 0
 	for _, r := range s.world.OpenRequests() {
-		if r.Namespace != s.gang.namespace || r.Spec.Gang.Kind != s.gang.kind || r.Spec.Gang.Name != s.gang.name {
+		if r.Namespace != s.gang.namespace || r.Spec.Gang.Kind != s.gang.kind || r.Spec.Gang.Name != s.gang.name || s.fails(r.Name) {
 			continue
 		}
 		wants, has := 0, 0
@@ -195,6 +195,14 @@ func checkUsable(s statement) {
 	}
 	isBetween(s, 1, usable-complete, usable)
 	isOneOf(s, 2, requested-usable+int(s.number(1)))
+}
+
+// fails reports whether the plan gives up a request, whose nodes the gang then no longer waits for.
+func (d *decision) fails(request string) bool {
+	return slices.ContainsFunc(d.plan.Steps, func(step plan.Step) bool {
+		update, is := step.(plan.UpdateCapacityRequest)
+		return is && update.Request == request && update.State == plan.RequestFailed
+	})
 }
 
 var purchasePart = newPhrase("", `<n> x <name>`, nil).pattern
