@@ -21,8 +21,10 @@ func isNew(o metav1.Object) bool {
 	return time.Since(o.GetCreationTimestamp().Time).Abs() < statusDelay
 }
 
+const tryAgain = "try again in a moment. If nothing changes, " + notResponsible
+
 func errTooNew(what string) error {
-	return fmt.Errorf("%s has no scheduling status yet, because it was created only seconds ago: try again in a moment", what)
+	return fmt.Errorf("%s has no scheduling status yet, and was created only seconds ago: %s", what, tryAgain)
 }
 
 // errNoStatus returns the error for an object without a status. causes applies only if the object has had enough time to get one.
@@ -38,5 +40,5 @@ func errPodsWithoutStatus(what string, summary message.Text, pods []*corev1.Pod)
 	if slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return onPod(p, "").Reason == "" && !isNew(p) }) {
 		return fmt.Errorf("%s: %s, and the others have no scheduling status: %s", what, summary, notResponsible)
 	}
-	return fmt.Errorf("%s: %s, and the others were created only seconds ago: try again in a moment", what, summary)
+	return fmt.Errorf("%s: %s, and the others were created only seconds ago: %s", what, summary, tryAgain)
 }
