@@ -7,58 +7,117 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Capacity for the expected pods of a running gang is held before any queue has its turn, for up to an hour. This must not protect the gang
-// better than if these pods were running, so the capacity is given up for any gang that would be allowed to evict them.
+// A claim gives a gang capacity before any queue has its turn. This must not protect the gang better than if its pods were running there.
+// The capacity is therefore given up for any gang that would be allowed to evict them, and before the holder loses a pod that does run.
 
-// onlyHolds reports whether the capacity that a running gang has got is only for expected pods.
+// onlyHolds reports whether a running gang can do without the capacity that it has got, at least for now. That is true of capacity for
+// elastic units, and for expected pods.
 func onlyHolds(o *facts.Outcome) bool {
-	return o.Result.Reason == plan.Running && len(o.Running) > 0 && len(o.Missing) > 0 &&
+	return o.Result.Reason == plan.Running && len(o.Running) > 0 && !heldBy(o).IsZero() &&
 		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
 }
 
-// scheduleOverHolders schedules an item once more, after the holders that it outranks have given up their capacity. If that does not help,
-// it changes nothing and returns the earlier result.
-func (d *decision) scheduleOverHolders(item *queue.Item, earlier facts.Result) facts.Result {
-	if !d.mayStopWork(item) {
-		return earlier
+// scheduleOverHolders schedules an item. If other gangs are in its way with capacity that they only hold, it tries again without them. It
+// returns the holders that have given way, which the caller has to schedule again.
+func (d *decision) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
+	checkpoint := d.journal.Checkpoint()
+	first := d.schedule(item)
+	holders := d.holdersInTheWay(item, &first)
+	if len(holders) == 0 {
+		return first, nil
 	}
-	checkpoint, unschedulable := d.journal.Checkpoint(), d.unschedulable
-	var outranked []*facts.Outcome
-	for _, h := range d.holders {
-		if len(h.Bind) > 0 || !d.outranks(item, h.Info) {
-			continue
-		}
-		outranked = append(outranked, h)
-		d.unplace(h.Result.Placed)
-		d.queues.Use(h.Info, h.MissingRequest.Times(-1), snapshot.Resources{})
-		delete(d.scheduled, h.ID)
-		d.journal.Record(func() { d.scheduled[h.ID] = true })
+	d.journal.Rollback(checkpoint)
+	for _, h := range holders {
+		d.giveWay(h)
 	}
-	if len(outranked) == 0 {
-		return earlier
+	var placeholders []snapshot.PlannedChange
+	for _, h := range holders { // The nodes that were bought for a holder stay its own.
+		placeholders = append(placeholders, d.placeholdersOfGang(h.Info)...)
 	}
-
-	holds := d.holds
-	d.journal.Record(func() { d.holds = holds })
-	d.holds = slices.DeleteFunc(slices.Clone(holds), func(h hold) bool {
-		return h.item.Unit == nil && slices.Contains(outranked, d.outcome(h.item.Gang))
-	})
+	unschedulable := d.unschedulable
 	d.unschedulable = map[podSet]facts.Result{}
-	result := d.schedule(item)
-	if !result.Holds {
-		d.journal.Rollback(checkpoint)
-		d.unschedulable = unschedulable
-		return earlier
+	second := d.schedule(item)
+	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
+		d.unplace(placeholders)
+		return second, holders
 	}
-	d.holders = slices.DeleteFunc(d.holders, func(h *facts.Outcome) bool { return slices.Contains(outranked, h) })
-	for _, h := range outranked { // The holders may still fit beside the gang, but they do not grow in this decision.
-		h.Result, h.Open = facts.Result{}, nil
-		d.queues.Push(d.nextItem(h.Info))
+	d.journal.Rollback(checkpoint)
+	if d.unschedulable = unschedulable; !first.Holds {
+		return first, nil
 	}
-	return result
+	return d.schedule(item), nil
+}
+
+func evictedPods(victims []*preempt.Victim) (pods int) {
+	for _, v := range victims {
+		pods += len(v.Pods)
+	}
+	return pods
+}
+
+// holdersInTheWay returns the gangs whose held capacity may improve the result of an item. These are its victims, which it evidently
+// outranks. If the item has found no capacity, they are all holders that it outranks.
+func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
+	for _, v := range r.Victims {
+		if o := d.outcomes[v.Gang]; o != nil && !r.Relocated && d.canGiveWay(o) && !slices.Contains(holders, o) {
+			holders = append(holders, o)
+		}
+	}
+	if len(d.holders) == 0 || r.Holds || item.Unit != nil || !r.WaitsForCapacity() || !d.mayStopWork(item) {
+		return holders
+	}
+	for _, h := range d.holders {
+		if d.outranks(item, h.Info) && d.canGiveWay(h) {
+			holders = append(holders, h)
+		}
+	}
+	return holders
+}
+
+// canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
+// or starts it on nodes that were bought for it.
+func (d *decision) canGiveWay(o *facts.Outcome) bool {
+	if o.GaveWay || heldBy(o).IsZero() || o.Purchase != nil && o.Purchase.Pods() != nil || d.buyers[o.ID] && len(o.Bind) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
+}
+
+// heldBy returns what the decision has charged to the queue of a gang so far.
+func heldBy(o *facts.Outcome) snapshot.Resources {
+	if o.Result.Holds {
+		return o.Grown.Add(o.MissingRequest)
+	}
+	return o.Grown
+}
+
+// giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.
+func (d *decision) giveWay(o *facts.Outcome) {
+	d.unplace(d.nodes.PlacedSince(0, o.ID))
+	d.queues.Use(o.Info, heldBy(o).Times(-1), snapshot.Resources{})
+	outcome, holds, scheduled := *o, d.holds, d.scheduled[o.ID]
+	d.journal.Record(func() { *o, d.holds, d.scheduled[o.ID] = outcome, holds, scheduled })
+
+	*o = d.newOutcome(o.Info)
+	o.GaveWay, o.Reservation, o.StartsAfter = true, outcome.Reservation, outcome.StartsAfter
+	d.holds = slices.DeleteFunc(slices.Clone(holds), func(h hold) bool { return h.item.Gang == o.Info })
+	d.scheduled[o.ID] = false
+}
+
+// reschedule gives a gang that has given way another turn. It may still fit beside the gang that outranked it.
+func (d *decision) reschedule(o *facts.Outcome) {
+	if d.purchases[o.ID] != nil {
+		d.satisfy(purchased, o.Info)
+	} else if o.HasMinimum {
+		d.pushNextUnit(o)
+	}
+	if !o.HasMinimum && !o.Result.Holds {
+		d.queues.Push(d.nextItem(o.Info))
+	}
 }
 
 // outranks reports whether an item has a better right to some capacity than the gang that holds it. Within a queue, the higher priority

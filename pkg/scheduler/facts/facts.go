@@ -148,6 +148,9 @@ type Outcome struct {
 
 	// AwaitsRoom is true if nodes were emptied for the gang, and count against a scaling limit until they are terminated.
 	AwaitsRoom bool
+	// GaveWay is true if another gang has taken capacity that was held for this one. That happens at most once in a decision, so that two
+	// gangs cannot take it from each other forever.
+	GaveWay bool
 }
 
 // Cap is a worker group that gets fewer replicas than Ray's autoscaler wants.
