@@ -145,7 +145,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == purchased:
 			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, facts.Result{}, d.onDestinations(cluster.Free, plan.Running),
+			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.onDestinations(cluster.Free, plan.Running)),
 				d.onDestinations(cluster.Terminating, plan.WaitingForPreemption), d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):

@@ -19,10 +19,12 @@ type hold struct {
 	pods []*snapshot.Pod
 	// upTo is the latest availability that the pods may be moved to.
 	upTo cluster.Availability
+	// accept limits the nodes that the pods may be moved to, unless it is nil.
+	accept func(*cluster.Node) bool
 }
 
 func (h hold) search() cluster.Search {
-	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang}
+	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Accept: h.accept}
 }
 
 // maxRearrangedPods limits how many pods are placed again in order to save a purchase or an eviction.
@@ -67,10 +69,15 @@ func (d *decision) movableHolds() []hold {
 	holds := slices.Clone(d.holds)
 	for _, e := range d.evictions {
 		if e.Relocates && e.Successors == nil {
-			holds = append(holds, hold{&queue.Item{Gang: e.Gang}, e.Pods, cluster.Terminating})
+			holds = append(holds, hold{item: &queue.Item{Gang: e.Gang}, pods: e.Pods, upTo: cluster.Terminating})
 		}
 	}
 	return holds
+}
+
+// holdsOfOthers returns the movable holds that do not belong to the gang of an item.
+func (d *decision) holdsOfOthers(item *queue.Item) []hold {
+	return slices.DeleteFunc(d.movableHolds(), func(h hold) bool { return h.item.Gang == item.Gang })
 }
 
 // moveHolds is the strategy for an item that fits on free or terminating capacity if the pods that other gangs have not bound yet go to
@@ -79,7 +86,7 @@ func (d *decision) moveHolds(item *queue.Item) facts.Result {
 	if len(d.holds) == 0 || item.Request.MilliGPU > d.nodes.GPUsFreeSoon || d.outOfBudget() {
 		return facts.Result{}
 	}
-	others := slices.DeleteFunc(d.movableHolds(), func(h hold) bool { return h.item.Gang == item.Gang })
+	others := d.holdsOfOthers(item)
 	if len(others) == 0 {
 		return facts.Result{}
 	}

@@ -64,7 +64,7 @@ func (d *decision) buysInVain(o *facts.Outcome) bool {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	holds := append(d.movableHolds(), hold{&queue.Item{Gang: o.Info}, o.Purchase.Pods(), cluster.Booting})
+	holds := append(d.movableHolds(), hold{item: &queue.Item{Gang: o.Info}, pods: o.Purchase.Pods(), upTo: cluster.Booting})
 	d.release(holds)
 	return d.placeTogether(holds)
 }

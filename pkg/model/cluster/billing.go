@@ -31,6 +31,12 @@ func (n *Node) expense() expense {
 // RunsAnyway reports whether a node keeps running even if it gets no new work.
 func (n *Node) RunsAnyway() bool { return n.expense() != keptAlive }
 
+// RunsOnlyFor reports whether a node could be terminated if it had not got a pod.
+func (n *Node) RunsOnlyFor(p *snapshot.Pod) bool {
+	gpus := p.RequestOn(n.Node).MilliGPU
+	return n.bucket.isBilled && gpus > 0 && n.free.MilliGPU+gpus == n.Allocatable.MilliGPU
+}
+
 // isBilled reports whether the nodes of a bucket could be terminated to save money.
 func (m *Model) isBilled(b *bucket) bool {
 	g := m.snapshot.NodeGroup(b.group)
