@@ -56,11 +56,10 @@ func (d *decision) canDoWithout(e facts.Eviction, waiting []hold) bool {
 	return !isNeeded && d.placeTogether(waiting)
 }
 
-// buysInVain reports whether the pods of a gang's purchase now fit without it. That can happen after evictions for other gangs, or
-// when other pods that they depend on have been placed after them.
+// buysInVain reports whether the pods of a gang's purchase now fit without it. That can happen after evictions for other gangs, when
+// other pods that they depend on have been placed after them, or when placeholders have been removed.
 func (d *decision) buysInVain(o *facts.Outcome) bool {
-	if o.Purchase == nil || o.Purchase.OwnNodes || o.Purchase.Pods() == nil ||
-		len(d.evictions) == 0 && !d.nodes.DependsOnOthers(o.Purchase.Pods()...) {
+	if o.Purchase == nil || o.Purchase.OwnNodes || o.Purchase.Pods() == nil {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
