@@ -8,10 +8,11 @@ import (
 )
 
 // placeBelow places the pods of a constraint, or of the whole gang if parent is nil. It first tries one role after the other, and then
-// with the roles interleaved, which packs better if each node should get some pods of each role.
+// with the roles interleaved, which packs better if each node should get some pods of each role. A thorough search does
+// that only for a topology spread, which may need the roles to take turns.
 func (p *placer) placeBelow(parent *snapshot.TopologyConstraint, pods []*snapshot.Pod) bool {
 	parts := p.split(pods, parent)
-	if !mayInterleave(parts) || p.search.isThorough {
+	if !mayInterleave(parts) || p.search.isThorough && !slices.ContainsFunc(pods, isSpread) {
 		return p.placeParts(parts)
 	}
 	for step, interleaves := range choose(&p.explorer, slices.Values([]bool{false, true})) {
