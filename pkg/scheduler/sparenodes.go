@@ -28,7 +28,21 @@ func (d *decision) keepOrTerminateNodes() {
 	d.requeueAt(next)
 	d.requeueAt(d.market.Limits.RetryAt)
 	early := scaling.NodesToTerminateEarly(d.snapshot, room, d.reachedLimits(), terminations)
-	d.plan.Steps = append(d.plan.Steps, slices.Concat(spare.purchases, terminations, early)...)
+	d.plan.Steps = append(d.plan.Steps, slices.Concat(slices.DeleteFunc(spare.purchases, d.upsetsSpread), terminations, early)...)
+}
+
+// upsetsSpread reports whether a purchase of spare nodes has to wait until some gang has started on its own new nodes. An empty node in
+// another domain raises the skew of a topology spread, so the gang would no longer fit, and would have bought its nodes in vain.
+func (d *decision) upsetsSpread(step plan.Step) bool {
+	request, _ := step.(plan.CreateCapacityRequest)
+	for _, o := range d.outcomes {
+		if o.Result.Reason == plan.WaitingForNodes && slices.ContainsFunc(request.Purchases, func(part plan.RequestedNodes) bool {
+			return cluster.AddsDomain(d.snapshot.NodeGroup(part.Group).In(part.Zone).Template, o.Result.Placed)
+		}) {
+			return true
+		}
+	}
+	return false
 }
 
 // spareNodes describes what a decision does for CapacityBuffers and warm minimums.

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -84,4 +86,17 @@ func (p *placer) putBack(placed []snapshot.PlannedChange) bool {
 
 func isSpread(p *snapshot.Pod) bool {
 	return p.NeedsPerNodeCheck && p.Object != nil && len(p.Object.Spec.TopologySpreadConstraints) > 0
+}
+
+// AddsDomain reports whether some placed pods must be spread over a label, and a new node would be in a domain that has none of them. The
+// template may be nil if nothing is known about the node.
+func AddsDomain(template *snapshot.Node, placed []snapshot.PlannedChange) bool {
+	isNew := func(c corev1.TopologySpreadConstraint) bool {
+		return c.WhenUnsatisfiable == corev1.DoNotSchedule && !slices.ContainsFunc(placed, func(o snapshot.PlannedChange) bool {
+			return c.TopologyKey != corev1.LabelHostname && o.Node.Object.Labels[c.TopologyKey] == template.Object.Labels[c.TopologyKey]
+		})
+	}
+	return template != nil && slices.ContainsFunc(placed, func(c snapshot.PlannedChange) bool {
+		return isSpread(c.Pod) && slices.ContainsFunc(c.Pod.Object.Spec.TopologySpreadConstraints, isNew)
+	})
 }
