@@ -99,10 +99,7 @@ func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *cluster.Node) b
 			n := s.Nodes.NodeOf(p)
 			return n == nil || !hasToMove(p, n)
 		})
-		for _, p := range moved {
-			s.Nodes.Unplace(p, s.Nodes.NodeOf(p))
-		}
-		ok, err = s.Nodes.Place(moved, s.Search)
+		ok, err = s.placeAgain(moved)
 	}
 	if !ok {
 		s.Journal.Rollback(checkpoint)
@@ -110,4 +107,26 @@ func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *cluster.Node) b
 	}
 	s.setVictims(slices.DeleteFunc(slices.Clone(s.victims), func(o *Victim) bool { return o == v }))
 	return true, nil
+}
+
+// placeAgain takes some pods off their nodes and places them again. Pods whose node still has enough capacity stay there if they can, so
+// that merely checking a pod against the filters does not change where it runs.
+func (s *search) placeAgain(pods []*snapshot.Pod) (bool, error) {
+	stays := map[*snapshot.Pod]*cluster.Node{}
+	for _, p := range pods {
+		if n := s.Nodes.NodeOf(p); !n.IsOvercommitted() {
+			stays[p] = n
+		}
+	}
+	for _, p := range pods {
+		s.Nodes.Unplace(p, s.Nodes.NodeOf(p))
+	}
+	if len(stays) > 0 {
+		search := s.Search
+		search.Admit = func(p *snapshot.Pod, n *cluster.Node) bool { return stays[p] == nil || stays[p] == n }
+		if ok, err := s.Nodes.Place(pods, search); ok || err != nil {
+			return ok, err
+		}
+	}
+	return s.Nodes.Place(pods, s.Search)
 }
