@@ -103,7 +103,7 @@ func (d *decision) everythingHeld() question {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
 		if d.isHolding(g) && !isVictim {
 			q.pods = append(q.pods, g.wanted()...)
-		} else if slices.Contains(d.restarting, g) {
+		} else if slices.Contains(d.restarting, g) || len(g.running()) == 0 && d.wasMoved(g) {
 			q.pods = append(q.pods, g.minimum()...)
 		}
 	}
