@@ -223,7 +223,7 @@ func (x *separator) gang(original *snapshot.Gang) *snapshot.Gang {
 	x.hashes[original.PodSetHash] = append(x.hashes[original.PodSetHash], g.PodSetHash)
 	g.Members = copies(g.Members, x.pod)
 	g.Groups = copies(g.Groups, func(group snapshot.Subgroup) snapshot.Subgroup {
-		group.Template = x.pod(group.Template)
+		group.Template, group.Expected = x.pod(group.Template), copies(group.Expected, x.pod)
 		return group
 	})
 	return g
