@@ -39,12 +39,12 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 	r.saved.Admission = a
 }
 
-// setMayRunUntil keeps a gang that moves to a queue with a maximum runtime from being stopped before its owner has been warned. A move
-// never adds to the time that the gang had left in its former queue, because a user could otherwise avoid the maximum by moving the gang
-// back and forth.
+// setMayRunUntil keeps a gang that moves to another queue from being stopped by its idle policy before the owner has been warned. A move
+// never adds to the runtime that the gang had left in its former queue, because a user could otherwise avoid the maximum by moving the
+// gang back and forth.
 func (r *gangRecord) setMayRunUntil(g *snapshot.Gang, s *snapshot.Snapshot) {
 	g.MayRunUntil = r.saved.MayRunUntil
-	if !r.movesToMaxRuntime(g, s) {
+	if !r.movesToStrictQueue(g, s) {
 		return
 	}
 	until := s.Now.Add(snapshot.ReclaimNotice)
@@ -56,23 +56,23 @@ func (r *gangRecord) setMayRunUntil(g *snapshot.Gang, s *snapshot.Snapshot) {
 	g.MayRunUntil = until
 }
 
-// movesToMaxRuntime reports whether the labels of a running gang ask for another queue, and that queue has a maximum runtime.
-func (r *gangRecord) movesToMaxRuntime(g *snapshot.Gang, s *snapshot.Snapshot) bool {
+// movesToStrictQueue reports whether the labels of a running gang ask for another queue, whose idle policy can stop work.
+func (r *gangRecord) movesToStrictQueue(g *snapshot.Gang, s *snapshot.Snapshot) bool {
 	if a := r.saved.Admission; a == (snapshot.Admission{}) || a.Queue == g.Queue {
 		return false
 	}
 	q := s.Queue(g.Queue)
-	return q != nil && q.IdlePolicy.MaxRuntime > 0
+	return q != nil && q.IdlePolicy.StopsWork()
 }
 
-// recheckMovingGangs makes a snapshot convert the gangs again that are waiting to move to a queue with a maximum runtime. Any decision
+// recheckMovingGangs makes a snapshot convert the gangs again that are waiting to move to such a queue. Any decision
 // may accept such a move, so the time for the warning has to count from the time of each snapshot, and not from the change of the label.
 func (all *gangRecords) recheckMovingGangs(s *snapshot.Snapshot) {
 	for id, r := range all.toSave {
 		if r.saved.Admission == (snapshot.Admission{}) {
 			continue
 		}
-		if g := all.last.gang(string(id)); g != nil && r.movesToMaxRuntime(g, s) {
+		if g := all.last.gang(string(id)); g != nil && r.movesToStrictQueue(g, s) {
 			all.tracker.fireAtOnce(gangTimer(id))
 		}
 	}

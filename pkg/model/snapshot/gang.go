@@ -148,8 +148,8 @@ type GangHistory struct {
 	// WasComplete is true if the gang had its minimum before that, and false if it was only ever partly bound.
 	WasComplete bool
 
-	// MayRunUntil is the earliest time at which the maximum runtime of its queue may stop the gang. It is zero unless the gang has
-	// moved to a queue with a maximum runtime while it was running.
+	// MayRunUntil is the earliest time at which the idle policy of its queue may stop the gang. It is zero unless the gang has
+	// moved to a queue whose policy can stop work while it was running.
 	MayRunUntil time.Time
 
 	HasReservation   bool  // HasReservation is true if the last decision reserved capacity for the gang.

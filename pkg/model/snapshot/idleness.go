@@ -17,6 +17,9 @@ type IdlePolicy struct {
 	Invalid string
 }
 
+// StopsWork reports whether the policy does more than report.
+func (p IdlePolicy) StopsWork() bool { return p.Action != ReportIdle || p.MaxRuntime > 0 }
+
 // IdleAction is what happens to an idle workload after its owner has been warned.
 type IdleAction int
 
@@ -37,6 +40,8 @@ type Idleness struct {
 	// Confirmed is true if Ray also reports that nothing runs. Without that, the workload may be in a phase that only needs
 	// CPUs, so it may be reported but not stopped.
 	Confirmed bool
+	// MayRunUntil is the field of the same name in GangHistory.
+	MayRunUntil time.Time
 }
 
 // Idleness judges whether a gang is idle from what capmgr-agent and Ray report. All of its GPUs must be unused, and a Ray cluster must have
@@ -61,7 +66,7 @@ func (g *Gang) Idleness() Idleness {
 	case g.RayIdleSince().IsZero() || g.Ray.Status.HasWork:
 		return Idleness{}
 	}
-	return Idleness{Since: later(idle.Since, g.RayIdleSince()), Confirmed: true}
+	return Idleness{Since: later(idle.Since, g.RayIdleSince()), Confirmed: true, MayRunUntil: g.MayRunUntil}
 }
 
 // inferencePriority is the value of the priority class inference.
@@ -86,7 +91,7 @@ func (p IdlePolicy) ReclaimAt(idle Idleness) time.Time {
 	if p.Action == ReportIdle || !idle.Confirmed {
 		return time.Time{}
 	}
-	return later(p.ReportAt(idle), p.Since).Add(ReclaimNotice)
+	return later(later(p.ReportAt(idle), p.Since).Add(ReclaimNotice), idle.MayRunUntil)
 }
 
 // RunsUntil returns when a gang reaches the maximum runtime, or zero if no maximum applies to it. The runtime is measured from the start of
