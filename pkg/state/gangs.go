@@ -253,10 +253,9 @@ func zonesOf(annotations map[string]string, j *batchv1.Job) string {
 	return cmp.Or(annotations[v1alpha1.ZonesAnnotation], j.Spec.Template.Annotations[v1alpha1.ZonesAnnotation])
 }
 
-// jobGang returns the gang of a batch Job whose pods must start together.
-func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
-	annotations := b.annotationsOf(owners)
-	g := &snapshot.Gang{
+// gangOfJob returns a gang that has only the identity of a batch Job.
+func gangOfJob(j *batchv1.Job) *snapshot.Gang {
+	return &snapshot.Gang{
 		ID:         gangID(j.Namespace, "Job", j.Name, string(j.UID)),
 		APIVersion: "batch/v1",
 		Kind:       "Job",
@@ -265,9 +264,14 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 		UID:        string(j.UID),
 		Created:    j.CreationTimestamp.Time,
 		Deleted:    j.DeletionTimestamp != nil,
-		Members:    members,
-		LastStatus: j.Annotations[v1alpha1.StatusAnnotation],
 	}
+}
+
+// jobGang returns the gang of a batch Job whose pods must start together.
+func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
+	annotations := b.annotationsOf(owners)
+	g := gangOfJob(j)
+	g.Members, g.LastStatus = members, j.Annotations[v1alpha1.StatusAnnotation]
 	// The status of a Job counts a pod only some time after the pod has succeeded.
 	g.Finishing = g.Deleted || j.Status.Succeeded > 0 || len(b.podGroups.succeededPods[j.UID]) > 0
 	setDelays(g, annotations)

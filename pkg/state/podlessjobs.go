@@ -37,19 +37,10 @@ func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 		}
 		template := &corev1.Pod{Spec: *j.Spec.Template.Spec.DeepCopy()}
 		snapshot.SetDefaultRequests(&template.Spec)
-		pods := int(podsAtOnce(j))
-		gangs = append(gangs, &snapshot.Gang{
-			ID:           gangID(j.Namespace, "Job", j.Name, string(j.UID)),
-			APIVersion:   "batch/v1",
-			Kind:         "Job",
-			Namespace:    j.Namespace,
-			Name:         j.Name,
-			UID:          string(j.UID),
-			Created:      j.CreationTimestamp.Time,
-			PendingSince: since,
-			Queue:        cmp.Or(queue, c.config.DefaultQueue),
-			Groups:       []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: fit.Requests(template)}},
-		})
+		g, pods := gangOfJob(j), int(podsAtOnce(j))
+		g.PendingSince, g.Queue = since, cmp.Or(queue, c.config.DefaultQueue)
+		g.Groups = []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: fit.Requests(template)}}
+		gangs = append(gangs, g)
 	}
 	return gangs
 }
