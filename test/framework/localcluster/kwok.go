@@ -3,11 +3,30 @@ package localcluster
 import (
 	"context"
 	"path/filepath"
+	"slices"
+	"strings"
 )
 
 // podRange has the addresses of simulated pods. The kernel refuses TCP connections to multicast addresses, so that no
 // packet for such a pod leaves the machine. KWOK's default has only 254 addresses.
 const podRange = "239.254.0.0/15"
+
+// readyAgain is a stage that KWOK lacks. The node lifecycle controller marks all pods of a node as not ready when the node misses its
+// heartbeats, which can happen after an outage of the API server. A kubelet then corrects the condition, whereas KWOK would leave it.
+const readyAgain = `
+apiVersion: kwok.x-k8s.io/v1alpha1
+kind: Stage
+metadata: {name: pod-ready-again}
+spec:
+  resourceRef: {apiGroup: v1, kind: Pod}
+  selector:
+    matchExpressions:
+    - {key: .metadata.deletionTimestamp, operator: DoesNotExist}
+    - {key: .status.phase, operator: In, values: [Running]}
+    - {key: '.status.conditions.[] | select(.type == "Ready") | .status', operator: In, values: ["False"]}
+  next:
+    statusTemplate: 'conditions: [{type: Ready, status: "True", lastTransitionTime: {{ Now | Quote }} }]'
+`
 
 // StartKWOK starts KWOK, which makes all nodes ready and runs all bound pods. Pods of Jobs succeed.
 func (c *Cluster) StartKWOK(ctx context.Context) error { return c.startKWOK(ctx, "node", "pod") }
@@ -27,6 +46,11 @@ func (c *Cluster) startKWOK(ctx context.Context, kinds ...string) error {
 	}
 	if err := c.Apply(ctx, stages...); err != nil {
 		return err
+	}
+	if slices.Contains(kinds, "pod") {
+		if _, err := c.Kubectl(ctx, strings.NewReader(readyAgain), "apply", "--server-side", "--filename=-"); err != nil {
+			return err
+		}
 	}
 	kubeconfig, err := c.identityKubeconfig("kwok")
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -58,6 +59,7 @@ func TestCluster(t *testing.T) {
 		{"node becomes ready", (*clusterTest).readiesNode},
 		{"pods of the RayCluster sample", (*clusterTest).appliesSample},
 		{"bound RayCluster becomes ready", (*clusterTest).bindsPods},
+		{"pod becomes ready again", (*clusterTest).readiesPodAgain},
 		{"API server outage", (*clusterTest).survivesOutage},
 		{"deletion of the RayCluster", (*clusterTest).deletesSample},
 		{"stop", (*clusterTest).stops},
@@ -165,6 +167,28 @@ func (s *clusterTest) readiesNode(t *testing.T) {
 			}
 		}
 		return fmt.Errorf("the node is not ready: %v", node.Status.Conditions)
+	})
+}
+
+// readiesPodAgain does to a pod what the node lifecycle controller does when the pod's node misses its heartbeats.
+func (s *clusterTest) readiesPodAgain(t *testing.T) {
+	pods := s.client.CoreV1().Pods(namespace)
+	list, err := pods.List(t.Context(), metav1.ListOptions{LabelSelector: raySelector})
+	must(t, err)
+	name, notReady := list.Items[0].Name, `{"status": {"conditions": [{"type": "Ready", "status": "False"}]}}`
+	_, err = pods.Patch(t.Context(), name, types.StrategicMergePatchType, []byte(notReady), metav1.PatchOptions{}, "status")
+	must(t, err)
+	eventually(t, func(ctx context.Context) error {
+		pod, err := pods.Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return err
+		}
+		for _, condition := range pod.Status.Conditions {
+			if condition.Type == corev1.PodReady && condition.Status == corev1.ConditionTrue {
+				return nil
+			}
+		}
+		return fmt.Errorf("the pod is not ready: %v", pod.Status.Conditions)
 	})
 }
 
