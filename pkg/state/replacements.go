@@ -104,8 +104,8 @@ func (b *gangBuilder) isRestartable(g *snapshot.Gang) bool {
 // expectReplacements plans the successors of the terminating pods of a gang that is about to lose a node. Most
 // controllers create them only when the old pods are gone, and a new node can boot in the meantime.
 func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
-	isSinglePod := g.Kind == "Pod" && len(g.Groups) == 1 // Its successor is another gang.
-	if isSinglePod || g.Deleted || g.Finishing || g.Suspended || g.End != nil ||
+	// The successor of a single pod is another gang.
+	if g.IsSinglePod() || g.Deleted || g.Finishing || g.Suspended || g.End != nil ||
 		!slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.LosesNode }) {
 		return
 	}

@@ -49,7 +49,7 @@ func (m *Model) preferred(p *snapshot.Pod, s *Search, fullest *Node) *Node {
 func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes []*Node) {
 	least := snapshot.Resources{MilliGPU: fullest.free.MilliGPU, MilliCPU: p.Request.MilliCPU}
 	// A zone only serves to keep the pods of a gang together, so a single pod may prefer a node in another zone.
-	alone := s.Gang != nil && s.Gang.Kind == "Pod" && len(s.Gang.Groups) == 1 && !s.Gang.RequiresDomain()
+	alone := s.Gang != nil && s.Gang.IsSinglePod() && !s.Gang.RequiresDomain()
 	for _, b := range m.sorted {
 		hasGPUs := b.milliGPU > 0
 		if b.availability != Free || b.refusedBind || b.nodes.Len() == 0 || !alone && s.excludesBucket(p, b.nodes.At(0)) ||

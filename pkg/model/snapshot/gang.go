@@ -221,6 +221,10 @@ func (g *Gang) WaitingSince() time.Time {
 	return g.PendingSince
 }
 
+// IsSinglePod reports whether a gang is one pod by itself. The kind alone does not tell, because a group of a LeaderWorkerSet is named after
+// its leader pod.
+func (g *Gang) IsSinglePod() bool { return g.Kind == "Pod" && len(g.Groups) <= 1 }
+
 // Group returns the subgroup with the given name, or nil if there is none.
 func (g *Gang) Group(name string) *Subgroup {
 	for k := range g.Groups {

@@ -42,7 +42,7 @@ func FormatCounts(counts map[string]int) string {
 // FormatMinimum returns the value of MinimumWhenBoundAnnotation, which lists the minimum of each group. It returns "" for a single pod
 // and for a nil gang.
 func FormatMinimum(g *snapshot.Gang) string {
-	if g == nil || g.Kind == "Pod" {
+	if g == nil || g.IsSinglePod() {
 		return ""
 	}
 	var parts []string
