@@ -183,6 +183,7 @@ func (s *partState) rank() int64 {
 func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 	g.Invalid = l.Invalid
 	dropStrayFollowers(g, l)
+	markFollowers(g, l)
 	states := statesOfParts(g, l, left)
 	required := l.Required(func(p *kinds.Part) int64 { return states[p.Name].rank() })
 	due := b.dueParts(l, states)

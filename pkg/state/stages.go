@@ -211,6 +211,18 @@ func (b *gangBuilder) expectedPod(g *snapshot.Gang, group string, object *corev1
 	return p
 }
 
+// markFollowers sets Follows for the existing pods that their operator has tied to the domain of the first pod of their replica.
+func markFollowers(g *snapshot.Gang, l *kinds.Layout) {
+	for k := range l.Parts {
+		part := &l.Parts[k]
+		for _, p := range g.Members {
+			if p.Group == part.Name && part.FollowsFirstPod(p.Object) {
+				p.Follows = l.FollowedLabel(part, true)
+			}
+		}
+	}
+}
+
 // dropStrayFollowers leaves out the pending pods of an exclusive replica whose first pod has no node. These followers still select the
 // domain in which the replica ran before. Their operator replaces them if the first pod goes elsewhere, so they must not tie the first pod
 // to the old domain.

@@ -46,7 +46,7 @@ func (p *placer) staysSpread(changes int, isSupplied bool) bool {
 // stageOf returns a higher number for a pod that is created later.
 func stageOf(p *snapshot.Pod) int {
 	switch {
-	case p.Follows != "":
+	case p.Expected && p.Follows != "":
 		return 2
 	case p.Expected:
 		return 1

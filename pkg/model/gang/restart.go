@@ -1,6 +1,7 @@
 package gang
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -20,6 +21,10 @@ func (i *Info) Restarted() *Info {
 		if p.Object != nil {
 			successor.Object = new(*p.Object)
 			successor.Object.UID, successor.Object.Spec.NodeName = "", ""
+		}
+		if p.Follows != "" && !p.Expected { // The new pod will follow another first pod. Its class is unknown without the node selector.
+			successor.Class, successor.Object.Spec.NodeSelector = "", maps.Clone(p.Object.Spec.NodeSelector)
+			delete(successor.Object.Spec.NodeSelector, p.Follows)
 		}
 		g.Members = append(g.Members, &successor)
 	}

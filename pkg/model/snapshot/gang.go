@@ -306,8 +306,8 @@ type Pod struct {
 
 	// Expected is true for the pods in Subgroup.Expected.
 	Expected bool
-	// Follows is set for an expected pod that is created once the first pod of its replica has a node. It names the node label for
-	// which the operator then gives the pod a node selector.
+	// Follows is set for a pod that is created once the first pod of its replica has a node. It names the node label for which the
+	// operator then gives the pod a node selector.
 	Follows string
 
 	// Topology is the constraint of the innermost subgroup around the pod that has one, or else the constraint of the gang. It is nil if
