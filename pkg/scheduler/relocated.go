@@ -81,7 +81,7 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
 		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
-		pods := r.Pods
+		pods := r.Unreplaced()
 		if k >= 0 {
 			pods = d.awaitingRestart(d.ordered[k], r)
 			d.queues.Use(d.ordered[k], gang.Sum(pods), snapshot.Resources{})

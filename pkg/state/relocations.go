@@ -46,17 +46,24 @@ func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, desti
 // addTo drops the relocations that are complete or have timed out, and adds the others to a snapshot.
 func (all *relocations) addTo(snap *snapshot.Snapshot) {
 	*all = slices.DeleteFunc(*all, func(r *relocation) bool {
-		running, pending := r.replacements(snap.Gangs)
-		age := snap.Now.Sub(r.at)
-		return running >= len(r.Pods) || pending == 0 && age > replacementTimeout || age > relocationTimeout
+		now, age := r.Relocation, snap.Now.Sub(r.at)
+		var pending int
+		now.Replaced, pending = r.replacements(snap.Gangs)
+		running := 0
+		for _, pods := range now.Replaced {
+			running += pods
+		}
+		isOver := running >= len(r.Pods) || pending == 0 && age > replacementTimeout || age > relocationTimeout
+		if !isOver {
+			snap.Relocations = append(snap.Relocations, &now)
+		}
+		return isOver
 	})
-	for _, r := range *all {
-		snap.Relocations = append(snap.Relocations, &r.Relocation)
-	}
 }
 
-// replacements counts the pods that the same owner has created since the relocation.
-func (r *relocation) replacements(gangs []*snapshot.Gang) (running, pending int) {
+// replacements counts the pods that the same owner has created since the relocation. The running ones are counted by subgroup.
+func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]int, pending int) {
+	running = map[string]int{}
 	for _, g := range gangs {
 		if g.ReplacedBy() != r.Owner {
 			continue
@@ -67,7 +74,7 @@ func (r *relocation) replacements(gangs []*snapshot.Gang) (running, pending int)
 			case p.Node == "":
 				pending++
 			default:
-				running++
+				running[p.Group]++
 			}
 		}
 	}

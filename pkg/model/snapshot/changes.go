@@ -36,6 +36,19 @@ type Relocation struct {
 
 	// Destinations has the place that was planned for each pod. It may be empty.
 	Destinations []Destination
+	// Replaced counts the replacements that already run, by subgroup.
+	Replaced map[string]int
+}
+
+// Unreplaced returns the pods whose replacements do not run yet.
+func (r *Relocation) Unreplaced() (pods []*Pod) {
+	seen := map[string]int{}
+	for _, p := range r.Pods {
+		if seen[p.Group]++; seen[p.Group] > r.Replaced[p.Group] {
+			pods = append(pods, p)
+		}
+	}
+	return pods
 }
 
 // Destination is a place for one pod of a subgroup.
