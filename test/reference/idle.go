@@ -50,10 +50,10 @@ func (c *cluster) staysIdle(g *gang) bool {
 	return g.kind == "RayCluster" && c.activityOf(g.name).RayIsIdle && c.idlePolicyOf(g).Action != v1alpha1.IdleReport
 }
 
-// isReclaimable reports whether a gang has been idle for long enough to lose its GPUs.
+// isReclaimable reports whether a gang has been idle for long enough to lose its GPUs. Only the head can tell that a Ray cluster is idle.
 func (c *cluster) isReclaimable(g *gang) bool {
 	a := c.activityOf(g.name)
-	return c.staysIdle(g) && a.GPUsAreUnused && sum(g.running()).gpu > 0 &&
+	return c.staysIdle(g) && a.GPUsAreUnused && sum(g.running()).gpu > 0 && len(g.roles[0].running) > 0 &&
 		c.world.Now.Sub(a.Since) >= c.idlePolicyOf(g).After.Duration+notice
 }
 
