@@ -99,8 +99,8 @@ type cluster struct {
 	// violated receives what the checks find.
 	violated   func(p Property, rule, format string, args ...any)
 	activityOf func(name string) Activity
-	// isHopeful assumes what capmgr may assume when it evicts: that warm nodes give way, and that a node group launches nodes unless
-	// capmgr has seen it refuse.
+	// isHopeful assumes what capmgr may assume when it evicts: that warm nodes give way, that a reservation has room, and that a node group
+	// launches nodes unless capmgr has seen it refuse.
 	isHopeful bool
 
 	nodes   []*node

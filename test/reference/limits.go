@@ -132,7 +132,7 @@ func (c *cluster) mayBuy(g *gang, all placement) bool {
 	kept := c.keptNodes(all)
 	limits := c.world.Config.Limits
 	if limits.MaxNodes != nil && len(kept)+len(added) > int(*limits.MaxNodes) ||
-		exceedsCost(limits.MaxHourlyCost, slices.Concat(kept, added)) || exceedsRate(limits.MaxNewNodesPerHour, added) {
+		c.exceedsCost(limits.MaxHourlyCost, slices.Concat(kept, added)) || exceedsRate(limits.MaxNewNodesPerHour, added) {
 		return false
 	}
 	own := c.scalingLimits(g)
@@ -190,13 +190,14 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 		}
 	}
 	return l.MaxGPUs != nil && (*l.MaxGPUs == 0 || buysGPUs && gpus > int64(*l.MaxGPUs)*wholeGPU) ||
-		exceedsCost(l.MaxHourlyCost, charged) || exceedsRate(l.MaxNewNodesPerHour, added)
+		c.exceedsCost(l.MaxHourlyCost, charged) || exceedsRate(l.MaxNewNodesPerHour, added)
 }
 
-func exceedsCost(limit *v1alpha1.Dollars, nodes []*node) bool {
+func (c *cluster) exceedsCost(limit *v1alpha1.Dollars, nodes []*node) bool {
 	var dollars float64
 	for _, n := range nodes {
-		if n.isBilled() {
+		mayBeReserved := c.isHopeful && n.instance == nil && n.group != nil && len(n.group.Reservations) > 0
+		if n.isBilled() && !mayBeReserved {
 			dollars += n.group.PricePerHour
 		}
 	}
