@@ -144,15 +144,29 @@ func (s *search) smallestSet(node string, allowed func(*Victim) bool, enough fun
 	return s.firstSufficient(node, func(v *Victim) bool { return (v.Whole || !mayStop[v.Gang]) && allowed(v) }, enough)
 }
 
-// firstSufficient adds the allowed victims of a node, those that lose least first, until they are enough.
+// firstSufficient adds the allowed victims of a node, those that lose least first, until they are enough. A small victim may use up the
+// right to a larger one of its queue. If the victims are then not enough, the search starts again without the small one.
 func (s *search) firstSufficient(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) victimSet {
+	set, inTheWay := s.addUntilEnough(node, allowed, enough)
+	if set.victims != nil || inTheWay == nil {
+		return set
+	}
+	return s.firstSufficient(node, func(v *Victim) bool { return !v.isSame(inTheWay) && allowed(v) }, enough)
+}
+
+// addUntilEnough makes one attempt for firstSufficient. inTheWay is a victim that may have used up the right to a larger one.
+func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) (set victimSet, inTheWay *Victim) {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
-	set := victimSet{node: node, cost: cost{queuePriority: math.MinInt}}
+	set = victimSet{node: node, cost: cost{queuePriority: math.MinInt}}
 	var chosen []*Victim
 	for _, v := range s.Victims.byNode.of[node] {
 		s.Nodes.Evaluated++
 		v = s.Victims.remaining(v)
-		if v == nil || overlaps(chosen, v) || !allowed(v) {
+		if v == nil || overlaps(chosen, v) {
+			continue
+		}
+		if !allowed(v) {
+			inTheWay = cmp.Or(inTheWay, s.smallerThan(v, chosen))
 			continue
 		}
 		with := append(slices.Clip(chosen), v)
@@ -169,7 +183,18 @@ func (s *search) firstSufficient(node string, allowed func(*Victim) bool, enough
 	for _, v := range set.victims {
 		set.cost = set.cost.plus(v.cost)
 	}
-	return set
+	return set, inTheWay
+}
+
+// smallerThan returns the first of some victims that competes with v for what their queue has to give back, and frees less. It returns nil
+// if there is none.
+func (s *search) smallerThan(v *Victim, victims []*Victim) *Victim {
+	for _, o := range victims {
+		if o.Gang.Queue == v.Gang.Queue && o.Gang.Queue != s.Gang.Queue && !v.Request.FitsIn(o.Request) {
+			return o
+		}
+	}
+	return nil
 }
 
 // withoutUnneeded drops victims that the later ones make unnecessary. The smallest victims come first.
