@@ -21,6 +21,8 @@ type hold struct {
 	upTo cluster.Availability
 	// accept limits the nodes that the pods may be moved to, unless it is nil.
 	accept func(*cluster.Node) bool
+	// standsIn is true if the pods only stand in for the replacements of relocated pods.
+	standsIn bool
 }
 
 func (h hold) search() cluster.Search {
@@ -201,7 +203,7 @@ func (d *decision) resultsOf(item *queue.Item) []*facts.Result {
 func (d *decision) nominate() {
 	for _, h := range d.holds {
 		for _, p := range h.pods {
-			if h.upTo != cluster.Terminating || !p.Exists() {
+			if h.upTo != cluster.Terminating || h.standsIn || !p.Exists() {
 				continue
 			}
 			if d.plan.Nominations == nil {

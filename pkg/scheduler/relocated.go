@@ -81,25 +81,41 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
 		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
+		var g *gang.Info
 		pods := r.Unreplaced()
 		if k >= 0 {
-			pods = d.awaitingRestart(d.ordered[k], r)
-			d.queues.Use(d.ordered[k], gang.Sum(pods), snapshot.Resources{})
-		} else if len(pods) > 0 && d.gangs[pods[0].Gang] != nil {
-			d.queues.Use(d.gangs[pods[0].Gang], gang.Sum(pods), snapshot.Resources{})
+			g, pods = d.ordered[k], d.awaitingRestart(d.ordered[k], r)
+		} else if len(pods) > 0 {
+			g = d.gangs[pods[0].Gang]
+		}
+		if g != nil {
+			d.queues.Use(g, gang.Sum(pods), snapshot.Resources{})
 		}
 		elsewhere := cluster.Search{UpTo: cluster.Terminating, Admit: d.admitTo(r.Destinations)}
 		if len(r.Destinations) == 0 {
 			elsewhere = cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return !leaves(r, n) }}
 		}
-		for _, p := range pods {
-			replacement := *p
-			replacement.Node, replacement.Terminating = "", false
-			if _, err := d.nodes.Place([]*snapshot.Pod{&replacement}, elsewhere); err != nil {
-				break // The error is reported when the gang itself is scheduled.
-			}
+		// The domains of a gang are not chosen again while its old pods may still tie it to one.
+		if placed := d.placeStandIns(pods, elsewhere); len(placed) > 0 && g != nil && !g.RequiresDomain() {
+			d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: cluster.Terminating, standsIn: true})
 		}
 	}
+}
+
+// placeStandIns places a copy of each pod that fits, and returns these copies.
+func (d *decision) placeStandIns(pods []*snapshot.Pod, search cluster.Search) (placed []*snapshot.Pod) {
+	for _, p := range pods {
+		standIn := new(*p)
+		standIn.Node, standIn.Terminating = "", false
+		ok, err := d.nodes.Place([]*snapshot.Pod{standIn}, search)
+		if err != nil {
+			break // The error is reported when the gang itself is scheduled.
+		}
+		if ok {
+			placed = append(placed, standIn)
+		}
+	}
+	return placed
 }
 
 // awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
