@@ -105,12 +105,13 @@ func (s *search) fitsWhenBooted() bool {
 	return ok
 }
 
-// fitsWhenCreated reports whether the pods of later stages keep their topology spread if all pods of earlier stages are there before them.
+// fitsWhenCreated reports whether the pods of later stages keep their topology spread and their affinities if all pods of earlier stages
+// are there before them.
 func (s *search) fitsWhenCreated() bool {
 	for _, stage := range []int{1, 2} {
 		earlier := slices.DeleteFunc(slices.Clone(s.placed), func(a assignment) bool { return a.pod.stage >= stage })
 		later := slices.DeleteFunc(slices.Clone(s.placed), func(a assignment) bool { return a.pod.stage != stage })
-		if slices.ContainsFunc(later, func(a assignment) bool { return a.pod.isSpread() }) && !s.passInSomeOrder(earlier, later) {
+		if slices.ContainsFunc(later, func(a assignment) bool { return a.pod.dependsOnOrder() }) && !s.passInSomeOrder(earlier, later) {
 			return false
 		}
 	}
