@@ -77,7 +77,8 @@ func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []
 			continue // These pods stop anyway.
 		}
 		checkpoint := d.journal.Checkpoint()
-		if d.preemption.Spare(v); slices.ContainsFunc(v.Pods, isInTheWay) || d.nodes.DependsOnOthers(item.Pods...) {
+		mayBeNeeded := len(room.Freed) == 0 || slices.ContainsFunc(v.Pods, isInTheWay) || d.nodes.DependsOnOthers(item.Pods...)
+		if d.preemption.Spare(v); mayBeNeeded {
 			without, ok := d.findRoom(item, others)
 			if !ok {
 				d.journal.Rollback(checkpoint)
