@@ -200,6 +200,26 @@ func (c *cluster) mayBeProtected(g *gang) bool {
 		func(b *policyv1.PodDisruptionBudget) bool { return b.Namespace == g.namespace })
 }
 
+// isKeptForAnother reports whether an empty node is kept for a gang that has no place yet. That gang may have bought the node, or may have
+// had it emptied in order to buy another one.
+func (d *decision) isKeptForAnother(n *node, g *gang) bool {
+	if n.instance == nil || slices.ContainsFunc(d.running, func(p *pod) bool { return p.node == n }) {
+		return false
+	}
+	s := d.world.Decided()
+	return slices.ContainsFunc(s.Gangs, func(o *snapshot.Gang) bool {
+		other := d.gang(o.Ref())
+		if other == nil || other == g || d.isHolding(other) {
+			return false
+		}
+		return !o.VictimsEvictedAt.IsZero() || slices.ContainsFunc(s.CapacityRequests, func(r *snapshot.CapacityRequest) bool {
+			return r.Gang == o.ID && slices.ContainsFunc(r.Nodes, func(part snapshot.RequestedNodes) bool {
+				return slices.Contains(part.Instances, n.instance.ID)
+			})
+		})
+	})
+}
+
 // checkPurchases reports a violation if nodes are bought for a gang that fits without them, or that does not fit even with them. It does
 // not check purchases for buffers and warm minimums, which are not made for a gang.
 func (d *decision) checkPurchases() {
@@ -215,10 +235,10 @@ func (d *decision) checkPurchases() {
 				q.pods = append(q.pods, without(e.pods, q.pods)...)
 			}
 		}
-		if allows := q.allows; g.runtime > 0 { // Its own nodes may cost less than keeping billed ones running until it ends.
-			q.allows = func(p *pod, n *node) bool {
-				return allows(p, n) && (p.role.gang != g || p.needs.gpu == 0 || !n.isBilled())
-			}
+		allows := q.allows
+		q.allows = func(p *pod, n *node) bool {
+			mayCostMore := g.runtime > 0 && p.needs.gpu > 0 && n.isBilled() // It would have to keep running until the gang ends.
+			return allows(p, n) && (p.role.gang != g || !mayCostMore && !d.isKeptForAnother(n, g))
 		}
 		if p, ok := d.place(q); ok && len(g.wanted()) > 0 {
 			d.violated(NoWaste, "nodes are bought although the gang fits", "%s: %s", g, p)
