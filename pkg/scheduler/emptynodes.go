@@ -32,10 +32,10 @@ func (d *decision) sparingEmptyNodes(useFree strategy) strategy {
 }
 
 // mayRearrange reports whether an item has more choices than its strategy has considered. A gang that was moved must keep to the plan until
-// the gangs that others were evicted for have started.
+// the gangs that it may have made room for have all their pods. Their claims are served after its own.
 func (d *decision) mayRearrange(item *queue.Item) bool {
 	if d.claimOf(item.Gang) == relocated {
-		return !slices.ContainsFunc(d.ordered, func(g *gang.Info) bool { return !g.VictimsEvictedAt.IsZero() && g != item.Gang })
+		return !slices.ContainsFunc(d.ordered, func(g *gang.Info) bool { return g != item.Gang && !g.Settled && d.claimOf(g) <= lostMembers })
 	}
 	return len(d.holdsOfOthers(item)) > 0
 }
