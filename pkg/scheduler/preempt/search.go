@@ -345,9 +345,10 @@ func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 	}
 }
 
-// suffices reports whether a pod has enough capacity on a node when some victims have gone.
+// suffices reports whether a pod has enough capacity on a node when some victims have gone. A node that the search does not accept
+// never suffices. The pod may lack nothing there, and would then contest every resource, and evict for the sake of other pods.
 func (s *search) suffices(p needyPod, n *cluster.Node, victims ...*Victim) bool {
-	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) {
+	if n == nil || p.in.Accept != nil && !p.in.Accept(n) || s.Nodes.Excludes(p.Pod, n, p.in) {
 		return false
 	}
 	vacated := n.Vacated()
