@@ -24,12 +24,15 @@ func (d *decision) makeRoom() scaling.Room {
 				d.keepRoomFor(r.Item)
 			}
 		}
+		for _, item := range d.coming {
+			d.keepRoomFor(item)
+		}
 	}
 	return room
 }
 
-// keepRoomFor keeps room within the scaling limits for an item whose nodes the cloud refuses, and for the gangs that were skipped because
-// they are equal to it.
+// keepRoomFor keeps room within the scaling limits for an item whose nodes cannot be bought just yet, and for the gangs that were skipped
+// because they are equal to it.
 func (d *decision) keepRoomFor(first *queue.Item) {
 	for _, item := range append([]*queue.Item{first}, d.skippedFor(first.Gang)...) {
 		if d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(item.Pods) {
@@ -65,6 +68,11 @@ func (d *decision) waitingResults(chosen func(*facts.Result) bool) []*facts.Resu
 		for k := range o.Groups {
 			if r := o.Waits[o.Groups[k].Name]; r != nil && lacksNodes(r) {
 				units = append(units, r)
+			}
+		}
+		for _, c := range o.Capped { // Ray's autoscaler cannot create these workers until they have capacity.
+			if o.Waits[c.WorkerGroup] == nil && lacksNodes(c.Result) {
+				units = append(units, c.Result)
 			}
 		}
 	}

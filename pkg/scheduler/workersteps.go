@@ -211,6 +211,9 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			}
 			return
 		}
+		if wanted > grant.Replicas && result.Purchase != nil {
+			d.coming = append(d.coming, item)
+		}
 		grant.Replicas++
 	}
 }
