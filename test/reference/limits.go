@@ -132,7 +132,7 @@ func (c *cluster) mayBuy(g *gang, all placement) bool {
 	kept := c.keptNodes(all)
 	limits := c.world.Config.Limits
 	if limits.MaxNodes != nil && len(kept)+len(added) > int(*limits.MaxNodes) ||
-		c.exceedsCost(limits.MaxHourlyCost, slices.Concat(kept, added)) || exceedsRate(limits.MaxNewNodesPerHour, added) {
+		c.exceedsCost(limits.MaxHourlyCost, slices.Concat(kept, added), nil) || exceedsRate(limits.MaxNewNodesPerHour, added) {
 		return false
 	}
 	own := c.scalingLimits(g)
@@ -168,7 +168,7 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 	for _, n := range added {
 		gpus += n.capacity.gpu
 	}
-	buysGPUs := gpus > 0
+	buysGPUs, unpaid := gpus > 0, map[*node]float64{}
 	for _, n := range kept {
 		work := slices.DeleteFunc(slices.Clone(all), func(a assignment) bool { return a.node != n || a.pod.role == nil })
 		own := slices.DeleteFunc(slices.Clone(work), func(a assignment) bool { return !c.isIn(a.pod, l.queue) })
@@ -181,6 +181,14 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 		if len(work) == 0 || len(own) > 0 {
 			charged = append(charged, n)
 		}
+		if c.isHopeful && n.capacity.gpu > 0 { // At the time of a purchase, a queue pays only for the GPUs that its running pods use.
+			unpaid[n] = 1
+			for _, a := range own {
+				if a.pod.node != nil {
+					unpaid[n] -= float64(a.pod.needs.gpu) / float64(n.capacity.gpu)
+				}
+			}
+		}
 	}
 	for _, n := range added {
 		inGroup := slices.DeleteFunc(slices.Clone(charged), func(other *node) bool { return other.group != n.group })
@@ -190,15 +198,16 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 		}
 	}
 	return l.MaxGPUs != nil && (*l.MaxGPUs == 0 || buysGPUs && gpus > int64(*l.MaxGPUs)*wholeGPU) ||
-		c.exceedsCost(l.MaxHourlyCost, charged) || exceedsRate(l.MaxNewNodesPerHour, added)
+		c.exceedsCost(l.MaxHourlyCost, charged, unpaid) || exceedsRate(l.MaxNewNodesPerHour, added)
 }
 
-func (c *cluster) exceedsCost(limit *v1alpha1.Dollars, nodes []*node) bool {
+// exceedsCost reports whether some nodes cost more than a limit. unpaid has the share of a node that does not count.
+func (c *cluster) exceedsCost(limit *v1alpha1.Dollars, nodes []*node, unpaid map[*node]float64) bool {
 	var dollars float64
 	for _, n := range nodes {
 		mayBeReserved := c.isHopeful && n.instance == nil && n.group != nil && len(n.group.Reservations) > 0
 		if n.isBilled() && !mayBeReserved {
-			dollars += n.group.PricePerHour
+			dollars += n.group.PricePerHour * (1 - unpaid[n])
 		}
 	}
 	return limit != nil && int64(dollars*1e6+0.5) > limit.Micros()
