@@ -31,8 +31,7 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 		if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 			continue
 		}
-		// A conflict gives no right to the resources that the pod lacks besides.
-		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && (!s.Nodes.DependsOnOthers(p.Pod) || s.setOn(p, node).victims == nil) {
+		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && !s.conflictRemains(p, n) {
 			continue
 		}
 		set := s.smallestSet(node, s.allowedInConflict(p), func(victims []*Victim) (fits bool) {
@@ -50,6 +49,20 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 		}
 	}
 	return best.victims, err
+}
+
+// conflictRemains reports whether victims can free the resources that a pod lacks on a node, and the filters refuse the pod even then. A
+// conflict gives no right to these resources.
+func (s *search) conflictRemains(p needyPod, n *cluster.Node) bool {
+	if !s.Nodes.DependsOnOthers(p.Pod) {
+		return false
+	}
+	victims := s.setOn(p, n.Name).victims
+	if victims == nil {
+		return false
+	}
+	fits, _ := s.fitsWithout(p, n, victims) // The caller runs into the same error.
+	return !fits
 }
 
 // allowedInConflict returns a function that reports whether a victim has to give way to a pod that it conflicts with. Queues have no fair
