@@ -172,22 +172,21 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 	for _, n := range kept {
 		work := slices.DeleteFunc(slices.Clone(all), func(a assignment) bool { return a.node != n || a.pod.role == nil })
 		own := slices.DeleteFunc(slices.Clone(work), func(a assignment) bool { return !c.isIn(a.pod, l.queue) })
-		if len(work) == 0 {
-			gpus += n.capacity.gpu
-		}
-		for _, a := range own {
-			gpus += a.pod.needs.gpu
-		}
 		if len(work) == 0 || len(own) > 0 {
 			charged = append(charged, n)
 		}
-		if c.isHopeful && n.capacity.gpu > 0 { // At the time of a purchase, a queue pays only for the GPUs that its running pods use.
-			unpaid[n] = 1
-			for _, a := range own {
-				if a.pod.node != nil {
-					unpaid[n] -= float64(a.pod.needs.gpu) / float64(n.capacity.gpu)
-				}
-			}
+		if c.isHopeful { // At the time of a purchase, a queue is charged only for its pods that already run.
+			own = slices.DeleteFunc(own, func(a assignment) bool { return a.pod.node == nil })
+		}
+		used := int64(0)
+		for _, a := range own {
+			used += a.pod.needs.gpu
+		}
+		if len(work) == 0 {
+			used = n.capacity.gpu
+		}
+		if gpus += used; c.isHopeful && n.capacity.gpu > 0 {
+			unpaid[n] = 1 - float64(used)/float64(n.capacity.gpu)
 		}
 	}
 	for _, n := range added {
