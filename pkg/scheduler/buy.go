@@ -89,6 +89,8 @@ func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 		return failure(err)
 	case unavailable != nil:
 		return d.awaitCloud(unavailable)
+	case d.spoilsExchange(item.Gang):
+		return facts.Result{Provisional: true}
 	}
 	return d.awaitPurchase(item)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -129,5 +130,22 @@ func (d *decision) holdRoom(item *queue.Item) bool {
 			d.nodes.Reserve(node, cluster.Reservation{Gang: item.Gang})
 		}
 	}
-	return len(room.Freed) > 0 && !room.IsDoubtful
+	if before := d.exchanging; len(room.Freed) > 0 && !room.IsDoubtful {
+		d.exchanging = append(slices.Clip(before), item)
+		d.journal.Record(func() { d.exchanging = before })
+		return true
+	}
+	return false
+}
+
+// spoilsExchange reports whether the nodes that a gang has just added to its purchase take the room that is being made for another gang.
+// That gang would then have evicted in vain, and would evict again.
+func (d *decision) spoilsExchange(g *gang.Info) bool {
+	return slices.ContainsFunc(d.exchanging, func(item *queue.Item) bool {
+		if item.Gang == g {
+			return false
+		}
+		_, ok := d.findRoom(item, nil)
+		return !ok
+	})
 }
