@@ -17,7 +17,7 @@ type Room struct {
 	Needed map[string]bool
 	// Kept has the instances that could be terminated, but that the pods will use.
 	Kept map[string]bool
-	// IsDoubtful is true if the cloud has refused the last launch of such new nodes.
+	// IsDoubtful is true if the cloud has refused the last launch of such new nodes, or if they may lack the devices that the pods claim.
 	IsDoubtful bool
 }
 
@@ -177,6 +177,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	for _, c := range p.Nodes.Changes[changes:] {
 		if c.Node != nil {
 			room.Needed[c.Node.Name], room.Needed[c.Node.InstanceID] = true, true
+			room.IsDoubtful = room.IsDoubtful || p.mayLackDevices(c.Pod, c.Node)
 		}
 	}
 	delete(room.Needed, "") // Some nodes have no instance.
@@ -200,6 +201,15 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 		}
 	}
 	return room, true
+}
+
+// mayLackDevices reports whether a pod claims devices on a new node, although no node of its group is known to have had a DRA driver.
+func (p *Purchase) mayLackDevices(pod *snapshot.Pod, n *snapshot.Node) bool {
+	if len(pod.Claims) == 0 || n.GPUsByClaim {
+		return false
+	}
+	node := p.Nodes.Find(n)
+	return node != nil && node.Availability == cluster.Purchased
 }
 
 // aboveMinimum returns the first empty nodes of each node group, but only as many as the group has above its minimum size.
