@@ -18,9 +18,10 @@ import (
 // placeholdersOfGang puts the pending GPU pods of a gang on the nodes that were bought for it.
 func (d *decision) placeholdersOfGang(g *gang.Info) []snapshot.PlannedChange {
 	before := len(d.nodes.Changes)
-	for _, p := range g.Missing {
-		if p.Request.MilliGPU > 0 && !d.outcome(g).Result.Holds {
-			d.placeOnOwn(g, []*snapshot.Pod{p})
+	pods := slices.DeleteFunc(slices.Clone(g.Missing), func(p *snapshot.Pod) bool { return p.Request.MilliGPU == 0 })
+	if !d.outcome(g).Result.Holds && !d.placeOnOwn(g, pods) { // Some of the pods may be meant for other nodes.
+		for k := range pods {
+			d.placeOnOwn(g, pods[k:k+1])
 		}
 	}
 	d.placeUnitsOnOwn(g, func(u *gang.Unit) bool { return u.Pods[0].Request.MilliGPU > 0 })
