@@ -154,10 +154,12 @@ func volumes(s *scene, g *gang, d dice) bool {
 	return true
 }
 
-// ebsVolumes uses the label that the EBS driver puts into the affinity of its volumes. Simulated nodes get it from the
+// ebsZoneLabel is the label that the EBS driver puts into the affinity of its volumes. Simulated nodes get it from the
 // driver, and not from their node group.
+const ebsZoneLabel = "topology.ebs.csi.aws.com/zone"
+
 func ebsVolumes(s *scene, g *gang, d dice) bool {
-	mountVolumes(s, g, d, "ebs", "topology.ebs.csi.aws.com/zone")
+	mountVolumes(s, g, d, "ebs", ebsZoneLabel)
 	return true
 }
 

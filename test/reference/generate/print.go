@@ -80,7 +80,7 @@ func (s *scene) eventsFile() []byte {
 		}
 		fmt.Fprintf(&b, "launch %[1]s %[2]d\nready %[1]s %[2]d", g.name, g.initialNodes)
 		if g.spansZones() { // The event launch chooses no zone.
-			fmt.Fprintf(&b, " label=%s=%s", corev1.LabelTopologyZone, g.zone)
+			fmt.Fprintf(&b, " label=%[2]s=%[1]s label=%[3]s=%[1]s", g.zone, corev1.LabelTopologyZone, ebsZoneLabel)
 		}
 		fmt.Fprintln(&b)
 	}
