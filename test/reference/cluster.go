@@ -220,8 +220,8 @@ func (c *cluster) zonesOnOffer(g *simulate.Group) []string {
 	if len(zones) == 0 {
 		zones = []string{g.Zone}
 	}
-	isTrusted := c.isHopeful && !hasJustRefused(c.world.Now)(c.world.Decided().NodeGroup(g.Name))
 	return slices.DeleteFunc(zones, func(zone string) bool {
+		isTrusted := c.isHopeful && !hasJustFailed(c.world.Decided().NodeGroup(g.Name).In(zone).LaunchFailures, c.world.Now)
 		return g.ListError != nil || !isTrusted && (g.LaunchError != nil || g.Refuses(zone, c.world.Now)) ||
 			g.CapacityType == cloud.Reserved && g.ReservationFor(zone, c.world.Now) == ""
 	})

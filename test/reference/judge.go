@@ -190,8 +190,12 @@ func hasJustRefused(now time.Time) func(*snapshot.NodeGroup) bool {
 		for _, z := range g.Zones {
 			failures = append(failures, z.LaunchFailures...)
 		}
-		return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return now.Sub(f.Last) < time.Hour })
+		return hasJustFailed(failures, now)
 	}
+}
+
+func hasJustFailed(failures []snapshot.LaunchFailure, now time.Time) bool {
+	return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return now.Sub(f.Last) < time.Hour })
 }
 
 // CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.
