@@ -173,6 +173,17 @@ func TestPerNodeChecks(t *testing.T) {
 			want: []string{"host port 8080 is in use", "host port 8080 is in use"},
 			soon: []string{"", "host port 8080 is in use"},
 		},
+		"host port of a pod that is moved twice": {
+			make: func() question {
+				a, b, c, w := newNode("a"), newNode("b"), newNode("c"), newPod("w", withHostPort(8080))
+				return question{
+					pod: newPod("p", withHostPort(8080)), nodes: []*snapshot.Node{with(a, w), b, c},
+					changes: []snapshot.PlannedChange{{Pod: w}, {Pod: w, Node: b}, {Pod: w}, {Pod: w, Node: c}},
+				}
+			},
+			want: []string{"host port 8080 is in use", "", "host port 8080 is in use"},
+			soon: []string{"", "", "host port 8080 is in use"},
+		},
 		"host port of a terminating pod": {
 			make: func() question {
 				return question{
