@@ -177,7 +177,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	for _, c := range p.Nodes.Changes[changes:] {
 		if c.Node != nil {
 			room.Needed[c.Node.Name], room.Needed[c.Node.InstanceID] = true, true
-			room.IsDoubtful = room.IsDoubtful || p.mayLackDevices(c.Pod, c.Node)
+			room.IsDoubtful = room.IsDoubtful || len(c.Pod.Claims) > 0 && c.Node.MayLackDRADriver
 		}
 	}
 	delete(room.Needed, "") // Some nodes have no instance.
@@ -201,15 +201,6 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 		}
 	}
 	return room, true
-}
-
-// mayLackDevices reports whether a pod claims devices on a new node, although no node of its group is known to have had a DRA driver.
-func (p *Purchase) mayLackDevices(pod *snapshot.Pod, n *snapshot.Node) bool {
-	if len(pod.Claims) == 0 || n.GPUsByClaim {
-		return false
-	}
-	node := p.Nodes.Find(n)
-	return node != nil && node.Availability == cluster.Purchased
 }
 
 // aboveMinimum returns the first empty nodes of each node group, but only as many as the group has above its minimum size.

@@ -241,6 +241,7 @@ func (b *groupBuilder) newTemplate(
 	if gpu != nil && t.Allocatable.MilliGPU > 0 {
 		slices = gpu.Slices(t.Allocatable.MilliGPU / 1000)
 	}
+	earlier := b.earlierTemplate(group.Name)
 	return &snapshot.Node{
 		Name:        object.Name,
 		Group:       g.Name,
@@ -254,6 +255,8 @@ func (b *groupBuilder) newTemplate(
 		GPUMemory:   b.gpus.gpuMemoryOf(object, g.Name),
 		GPUsByClaim: observed != nil && observed.GPU != nil,
 		HasMIG:      allocatable.MilliGPU > t.Allocatable.MilliGPU,
+
+		MayLackDRADriver: observed == nil && len(slices) > 0 && len(earlier.Allocatable) > 0 && earlier.GPU == nil,
 	}
 }
 

@@ -75,6 +75,8 @@ type Node struct {
 	Slices []*resourcev1.ResourceSlice
 	// GPUsByClaim is true if only a DRA driver announces the GPUs, so that pods need a ResourceClaim to get them.
 	GPUsByClaim bool
+	// MayLackDRADriver is true for a template whose Slices are only assumed, although an earlier node of its group had no DRA driver.
+	MayLackDRADriver bool
 
 	Object *corev1.Node // Object is only for the fit check, and must not be modified.
 }
