@@ -12,9 +12,7 @@ import (
 // setDelays reads the staleness grace period and the preemption delay from annotations. It keeps values that are already set, so
 // callers pass the annotations of the owners before the annotations of a pod. Invalid values are ignored, as in KAI Scheduler.
 func setDelays(g *snapshot.Gang, annotations map[string]string) {
-	if annotations[v1alpha1.StalenessGraceAnnotation] != "" {
-		g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, belowMinimumGrace(annotations))
-	}
+	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, belowMinimumGrace(annotations))
 	if text := annotations[v1alpha1.PreemptionDelayAnnotation]; text != "" && g.PreemptionDelay == 0 {
 		if delay, err := v1alpha1.ParseDuration(text); err == nil && delay >= 0 {
 			g.PreemptionDelay, g.HasPreemptionDelay = delay, true
@@ -24,7 +22,15 @@ func setDelays(g *snapshot.Gang, annotations map[string]string) {
 
 // belowMinimumGrace returns how long a gang may run below its minimum, or 0 if the annotation is missing or invalid.
 func belowMinimumGrace(annotations map[string]string) time.Duration {
-	d, err := v1alpha1.ParseDuration(annotations[v1alpha1.StalenessGraceAnnotation])
+	return durationOf(annotations[v1alpha1.StalenessGraceAnnotation])
+}
+
+// durationOf returns the value of an annotation as a duration, or 0 if it is missing or invalid.
+func durationOf(text string) time.Duration {
+	if text == "" { // Most annotations are missing, and building an error for each of them is slow.
+		return 0
+	}
+	d, err := v1alpha1.ParseDuration(text)
 	if err != nil {
 		return 0
 	}
@@ -42,11 +48,7 @@ func setExpectedRuntime[T int32 | int64](g *snapshot.Gang, annotations map[strin
 
 // expectedRuntime returns the runtime that the user has declared, or 0 if the annotation is missing or invalid.
 func expectedRuntime(annotations map[string]string) time.Duration {
-	d, err := v1alpha1.ParseDuration(annotations[v1alpha1.ExpectedRuntimeAnnotation])
-	if err != nil {
-		return 0
-	}
-	return max(0, d)
+	return max(0, durationOf(annotations[v1alpha1.ExpectedRuntimeAnnotation]))
 }
 
 // setExpectedEnd sets when a running gang is expected to end. The runtime counts from the start of the last pod of its minimum.
@@ -80,7 +82,6 @@ func setPlacement(g *snapshot.Gang, annotations map[string]string) {
 
 // setCheckpoints reads the annotations about checkpoints. Invalid values are ignored.
 func setCheckpoints(g *snapshot.Gang, annotations map[string]string) {
-	takes, _ := v1alpha1.ParseDuration(annotations[v1alpha1.CheckpointTimeAnnotation])
-	every, _ := v1alpha1.ParseDuration(annotations[v1alpha1.CheckpointIntervalAnnotation])
-	g.CheckpointTime, g.CheckpointInterval = max(0, takes), max(0, every)
+	g.CheckpointTime = max(0, durationOf(annotations[v1alpha1.CheckpointTimeAnnotation]))
+	g.CheckpointInterval = max(0, durationOf(annotations[v1alpha1.CheckpointIntervalAnnotation]))
 }

@@ -127,7 +127,7 @@ var inheritedLabels = []string{
 }
 
 func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
-	out := &owner{
+	return &owner{
 		ref: snapshot.ObjectRef{
 			APIVersion: kind.GroupVersion().String(),
 			Kind:       kind.Kind,
@@ -141,13 +141,9 @@ func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {
 		created:     o.GetCreationTimestamp(),
 		deleted:     o.GetDeletionTimestamp() != nil,
 		labels:      o.GetLabels(),
-		annotations: kinds.OwnAnnotations(o.GetAnnotations()),
+		annotations: kinds.OwnAnnotations(o.GetAnnotations(), statusAnnotations...),
+		lastStatus:  o.GetAnnotations()[v1alpha1.StatusAnnotation],
 	}
-	out.lastStatus = out.annotations[v1alpha1.StatusAnnotation]
-	for _, key := range statusAnnotations {
-		delete(out.annotations, key)
-	}
-	return out
 }
 
 // statusAnnotations are written by capmgr.

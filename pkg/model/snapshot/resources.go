@@ -161,7 +161,7 @@ func (r Resources) Compare(o Resources) int {
 
 // String prints the non-zero dimensions: "1 GPU, 500m CPU, 2.0 GiB".
 func (r Resources) String() string {
-	var parts []string
+	parts := make([]string, 0, NumDimensions)
 	if r.MilliGPU != 0 {
 		parts = append(parts, FormatGPUs(r.MilliGPU))
 	}

@@ -57,8 +57,8 @@ func JobSetOf(
 	set.SetName(job.GetName())
 	set.SetGenerateName(job.GetGenerateName())
 	set.SetLabels(labels.Merge(job.GetLabels(), set.GetLabels()))
-	inherited := OwnAnnotations(job.GetAnnotations())
-	delete(inherited, v1alpha1.BatchMinMemberAnnotation) // In a real cluster, it has an effect only on the JobSet itself.
+	// In a real cluster, BatchMinMemberAnnotation has an effect only on the JobSet itself.
+	inherited := OwnAnnotations(job.GetAnnotations(), v1alpha1.BatchMinMemberAnnotation)
 	set.SetAnnotations(labels.Merge(inherited, set.GetAnnotations()))
 	return set, r.err
 }

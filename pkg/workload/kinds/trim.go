@@ -125,10 +125,18 @@ func isOwnAnnotation(key string) bool {
 	return strings.HasPrefix(key, "capmgr.io/") || strings.HasPrefix(key, "kai.scheduler/")
 }
 
-// OwnAnnotations returns the annotations that belong to capmgr or KAI Scheduler, or nil if there are none.
-func OwnAnnotations(annotations map[string]string) map[string]string {
-	own := maps.Clone(annotations)
-	maps.DeleteFunc(own, func(key, _ string) bool { return !isOwnAnnotation(key) })
+// OwnAnnotations returns the annotations that belong to capmgr or KAI Scheduler, apart from some exceptions, or nil if there are none. The
+// result may be the given map, so it must not be modified.
+func OwnAnnotations(annotations map[string]string, except ...string) map[string]string {
+	isOther := func(key, _ string) bool { return !isOwnAnnotation(key) || slices.Contains(except, key) }
+	own := annotations
+	for key, value := range annotations {
+		if isOther(key, value) {
+			own = maps.Clone(annotations)
+			maps.DeleteFunc(own, isOther)
+			break
+		}
+	}
 	if len(own) == 0 {
 		return nil
 	}
