@@ -144,6 +144,20 @@ func (x *Index) candidates(queue string) []*Victim {
 	return all[gone:]
 }
 
+// first returns the victim whose eviction loses least, whatever its queue. It returns nil if there is none, or if some pods of that victim's
+// gang are already evicted, because that changes its cost.
+func (x *Index) first() (first *Victim) {
+	for _, q := range x.byQueue.names {
+		if all := x.candidates(q); len(all) > 0 && (first == nil || all[0].cost.compare(first.cost) < 0) {
+			first = all[0]
+		}
+	}
+	if first == nil || x.OfGang[first.Gang.ID] > 0 {
+		return nil
+	}
+	return first
+}
+
 func (x *Index) setGone(queue string, n int) {
 	before, known := x.gone[queue]
 	x.gone[queue] = n

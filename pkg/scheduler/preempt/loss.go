@@ -141,7 +141,7 @@ func ReclaimsFrom(queues *queue.Tree, g *gang.Info, v *Victim, now time.Time) ti
 // isOwed reports whether the preemptor may take a victim's capacity without waiting. It may do so if it has a higher priority in the
 // same queue, or if it stays within the quota at the level where their queues compete.
 func (s *search) isOwed(v *Victim) bool {
-	q := s.Queues.ByName[s.Gang.Queue]
+	q := s.own
 	if v.Gang.Queue == q.Name && v.Gang.Priority < s.Gang.Priority {
 		return true
 	}

@@ -66,6 +66,7 @@ func (p *Protection) TimesOut() bool {
 type search struct {
 	Cluster
 	Preemptor
+	own *queue.Queue // This is the queue of the preemptor.
 
 	victims    []*Victim
 	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
@@ -83,6 +84,10 @@ type search struct {
 	sets                         map[bool]*nodeSets // The key is onlyBorrowers.
 }
 
+func (c Cluster) newSearch(p Preemptor) search {
+	return search{Cluster: c, Preemptor: p, own: c.Queues.ByName[p.Gang.Queue]}
+}
+
 // MaxDisruption limits the GPUs that are evicted to this multiple of the GPUs that the preemptor needs. The limit does not apply if the
 // preemptor stays within its quota, if the victims are lower-priority work in its own queue, or if it has waited for their
 // reclaimTimeout. It always applies to relocations.
@@ -96,10 +101,10 @@ const RetryPause = 5 * time.Minute
 // capacity. If there is no such set, it changes nothing and returns no victims. protected describes a victim that would also have to
 // give way, but may not be evicted yet.
 func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, err error) {
-	s := &search{Cluster: c, Preemptor: p}
-	if !s.mayEvictAny() {
+	if probe := c.newSearch(p); !probe.mayEvictAny() { // Most searches end here, without an allocation.
 		return nil, nil, nil
 	}
+	s := new(c.newSearch(p))
 	search := p.Search
 	search.Suppliers, search.Finish = append(slices.Clip(search.Suppliers), s), s.finish
 	s.Search.Suppliers = nil
@@ -212,6 +217,10 @@ func (s *search) rounds(yield func() bool) {
 
 // cheapest returns the allowed victim whose eviction loses least, or nil if there is none.
 func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) bool) (best *Victim) {
+	if v := s.Victims.first(); v != nil && accept(v) && s.mayEvict(v, contested) { // This saves checking a victim in each queue.
+		s.Nodes.Evaluated += int64(len(s.Victims.byQueue.names))
+		return v
+	}
 	for _, q := range s.Victims.byQueue.names {
 		for _, v := range s.Victims.candidates(q) {
 			if best != nil && v.cost.compare(best.cost) >= 0 {

@@ -17,7 +17,8 @@ const maxRearranged = 16
 // Needed returns the victims that a preemptor really needs, and takes back the eviction of the others. The preemptor's pods must have
 // been placed. They may move to any capacity that the preemptor's search allows.
 func (c Cluster) Needed(p Preemptor, victims []*Victim) ([]*Victim, error) {
-	s := &search{Cluster: c, Preemptor: p, victims: victims}
+	s := c.newSearch(p)
+	s.victims = victims
 	err := s.spareUnneeded()
 	return s.victims, err
 }

@@ -13,7 +13,8 @@ import (
 // Exchanging nodes changes every queue's fair share. Work of other queues therefore gives way only to a preemptor within its quota, and
 // only if its own queue is above its GPU quota. Otherwise, two queues could keep exchanging each other's nodes.
 func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts func(*Victim) bool) []*Victim {
-	s := &search{Cluster: c, Preemptor: p, onlyBorrowers: true}
+	s := c.newSearch(p)
+	s.onlyBorrowers = true
 	if !s.mayEvictAny() {
 		return nil
 	}
