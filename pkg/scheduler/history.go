@@ -1,12 +1,16 @@
 package scheduler
 
-import "github.com/capmgr/capmgr/pkg/model/snapshot"
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
 
 // This file keeps the statuses of running gangs up to date with what happens around them.
 
 // reportDisplacements adds to the plan who makes room for whom, so that later statuses can say so.
 func (d *decision) reportDisplacements() {
-	for _, e := range d.evictions {
+	for k, e := range d.evictions {
 		if e.Beneficiary == nil {
 			continue
 		}
@@ -14,7 +18,7 @@ func (d *decision) reportDisplacements() {
 		for _, p := range e.Pods {
 			displacement.Pods = append(displacement.Pods, p.UID)
 		}
-		d.plan.Remedies.Displacements = append(d.plan.Remedies.Displacements, displacement)
+		d.plan.Remedies.Displacements = append(slices.Grow(d.plan.Remedies.Displacements, len(d.evictions)-k), displacement)
 	}
 }
 

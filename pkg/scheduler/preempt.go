@@ -168,8 +168,9 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 	clear(d.unschedulable) // The victims may leave more capacity than the preemptor needs.
 	before := len(d.evictions)
 	d.journal.Record(func() { d.evictions = d.evictions[:before] })
+	forPreemptor := explain.ForPreemptor(g, relocated)
 	for _, v := range victims {
-		reason := explain.ForPreemptor(g, relocated)
+		reason := forPreemptor
 		switch {
 		case v.Idle:
 			reason = explain.BecauseIdle(g)
@@ -263,8 +264,8 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		victim, beneficiary *gang.Info
 		relocates           bool
 	}
-	var evictions []plan.Evict
-	index := map[cause]int{}
+	evictions := make([]plan.Evict, 0, len(d.evictions))
+	index := make(map[cause]int, len(d.evictions))
 	for _, e := range d.evictions {
 		if e.Idle { // Idle gangs are never evicted. Their elastic workers are removed by a resize, which Ray may refuse.
 			if e.Whole {
