@@ -252,11 +252,18 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 		return waits
 	}
 	placeEach()
-	checkpoint = d.journal.Checkpoint()
 	if more := d.evictingFinished(d.buy)(&rest); more.Holds && more.Purchase != nil {
 		return more
 	}
 	d.journal.Rollback(checkpoint)
+	// The gang may have counted on victims. Nodes that it can only use without them must not look idle in the meantime.
+	if d.mayStopWork(item) {
+		if later := d.awaitToEvict(item); later.Holds {
+			return later
+		}
+		d.journal.Rollback(checkpoint)
+	}
+	placeEach()
 	return waits
 }
 
