@@ -80,6 +80,7 @@ func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
 // holdForRelocated holds capacity and quota for pods that were evicted because they fit elsewhere, until their replacements exist.
 func (d *decision) holdForRelocated() {
 	for _, r := range d.snapshot.Relocations {
+		d.requeueAt(r.Until)
 		k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
 		var g *gang.Info
 		pods := r.Unreplaced()

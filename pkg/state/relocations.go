@@ -53,7 +53,10 @@ func (all *relocations) addTo(snap *snapshot.Snapshot) {
 		for _, pods := range now.Replaced {
 			running += pods
 		}
-		isOver := running >= len(r.Pods) || pending == 0 && age > replacementTimeout || age > relocationTimeout
+		if now.Until = r.at.Add(relocationTimeout); pending == 0 {
+			now.Until = r.at.Add(replacementTimeout)
+		}
+		isOver := running >= len(r.Pods) || !snap.Now.Before(now.Until)
 		if !isOver {
 			snap.Relocations = append(snap.Relocations, &now)
 		}

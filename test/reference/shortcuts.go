@@ -157,7 +157,9 @@ func (x *separator) snapshot(original *snapshot.Snapshot) *snapshot.Snapshot {
 		return b
 	})
 	s.Relocations = copies(s.Relocations, func(r *snapshot.Relocation) *snapshot.Relocation {
-		return &snapshot.Relocation{Owner: r.Owner, Pods: copies(r.Pods, x.pod), Destinations: r.Destinations, Replaced: r.Replaced}
+		r = new(*r)
+		r.Pods = copies(r.Pods, x.pod)
+		return r
 	})
 	s.NodeGroups = copies(s.NodeGroups, x.nodeGroup)
 	return s

@@ -38,6 +38,8 @@ type Relocation struct {
 	Destinations []Destination
 	// Replaced counts the replacements that already run, by subgroup.
 	Replaced map[string]int
+	// Until is when capacity is no longer held for the other replacements.
+	Until time.Time
 }
 
 // Unreplaced returns the pods whose replacements do not run yet.
