@@ -72,6 +72,8 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 		}
 		if s.Relocates {
 			c.RecordRelocation(s.Gang.GangID(), uids, s.Destinations, now)
+		} else if s.Whole {
+			c.ForgetRelocations(s.Gang.GangID())
 		}
 		c.AssumeEvictionRequested(uids)
 		if s.Beneficiary.UID == "" {

@@ -43,10 +43,17 @@ func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, desti
 	})
 }
 
+// ForgetRelocations records that a gang is stopped, so that no capacity is held any longer for the pods that it had moved.
+func (h *history) ForgetRelocations(gang snapshot.GangID) {
+	h.change(func() {
+		h.relocations = slices.DeleteFunc(h.relocations, func(r *relocation) bool { return len(r.Pods) > 0 && r.Pods[0].Gang == gang })
+	})
+}
+
 // addTo drops the relocations that are complete or have timed out, and adds the others to a snapshot.
 func (all *relocations) addTo(snap *snapshot.Snapshot) {
 	*all = slices.DeleteFunc(*all, func(r *relocation) bool {
-		now, age := r.Relocation, snap.Now.Sub(r.at)
+		now := r.Relocation
 		var pending int
 		now.Replaced, pending = r.replacements(snap.Gangs)
 		running := 0
