@@ -336,8 +336,8 @@ func (c *cluster) isIn(p *pod, q *queuev2.Queue) bool {
 	return p.role != nil && slices.Contains(c.path(p.role.gang.queue), q)
 }
 
-func without(pods, removed []*pod) []*pod {
-	return slices.DeleteFunc(slices.Clone(pods), func(p *pod) bool { return slices.Contains(removed, p) })
+func without[T comparable](all, removed []T) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return slices.Contains(removed, v) })
 }
 
 func sum(pods []*pod) (needs amount) {

@@ -63,6 +63,8 @@ func (c *cluster) configuredMax(g *simulate.Group) int {
 	return min(g.Max, int(*c.configOf(g).MaxNodes))
 }
 
+func (c *cluster) minNodes(g *simulate.Group) int { return max(g.Min, int(c.configOf(g).MinNodes)) }
+
 func (c *cluster) maxNodes(g *simulate.Group) int {
 	most := c.configuredMax(g)
 	if g.CapacityType == cloud.Reserved { // In the simulated world, Available includes the instances that already run in a reservation.
@@ -153,7 +155,14 @@ func (c *cluster) keptNodes(all placement) (kept []*node) {
 		isUsed := slices.ContainsFunc(all, func(a assignment) bool { return a.node == n && a.pod.role != nil }) ||
 			slices.ContainsFunc(c.running, func(p *pod) bool { return p.node == n && !c.world.BelongsToNode(p.object) })
 		isProtected := n.object.Annotations["cluster-autoscaler.kubernetes.io/scale-down-disabled"] == "true"
-		if isUsed || isProtected || keepsWarm && !c.isHopeful || !n.isBilled() || !n.usable || max(n.group.Min, int(c.configOf(n.group).MinNodes)) > 0 {
+		isWarm := (keepsWarm || c.minNodes(n.group) > 0) && !c.isHopeful
+		if isUsed || isProtected || isWarm || !n.isBilled() || !n.usable {
+			kept = append(kept, n)
+		}
+	}
+	for _, n := range without(c.nodes, kept) {
+		inGroup := slices.DeleteFunc(slices.Clone(kept), func(other *node) bool { return other.group != n.group })
+		if n.group != nil && len(inGroup) < c.minNodes(n.group) {
 			kept = append(kept, n)
 		}
 	}
