@@ -183,7 +183,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	return nil
 }
 
-// hasJustRefused returns a function that reports whether a node group has refused a launch in any zone during the last hour.
+// hasJustRefused returns a function that reports whether a node group has recently refused a launch in any zone.
 func hasJustRefused(now time.Time) func(*snapshot.NodeGroup) bool {
 	return func(g *snapshot.NodeGroup) bool {
 		failures := slices.Clone(g.LaunchFailures)
@@ -194,8 +194,9 @@ func hasJustRefused(now time.Time) func(*snapshot.NodeGroup) bool {
 	}
 }
 
+// hasJustFailed covers the longest back-off, which is an hour, and the attempt at its end.
 func hasJustFailed(failures []snapshot.LaunchFailure, now time.Time) bool {
-	return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return now.Sub(f.Last) < time.Hour })
+	return slices.ContainsFunc(failures, func(f snapshot.LaunchFailure) bool { return now.Sub(f.Last) < time.Hour+time.Minute })
 }
 
 // CheckRest judges a world in which all faults have stopped and every waiting period has passed. p is its latest plan.
