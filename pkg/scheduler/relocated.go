@@ -96,11 +96,37 @@ func (d *decision) holdForRelocated() {
 		if len(r.Destinations) == 0 {
 			elsewhere = cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return !leaves(r, n) }}
 		}
-		// The domains of a gang are not chosen again while its old pods may still tie it to one.
-		if placed := d.placeStandIns(pods, elsewhere); len(placed) > 0 && g != nil && !g.RequiresDomain() {
-			d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: cluster.Terminating, standsIn: true})
+		d.holdStandIns(g, d.placeStandIns(pods, elsewhere))
+	}
+}
+
+// holdStandIns lets the decision move the placed pods that stand in for the replacements of a gang. The domains of a gang are not chosen
+// again while its old pods may still tie it to one.
+func (d *decision) holdStandIns(g *gang.Info, placed []*snapshot.Pod) {
+	if len(placed) > 0 && g != nil && !g.RequiresDomain() {
+		d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: cluster.Terminating, standsIn: true})
+	}
+}
+
+// movingPods counts the pods of a subgroup that this decision or an earlier one has moved, and whose replacements do not run yet.
+func (d *decision) movingPods(g *gang.Info, group string) (n int) {
+	var pods []*snapshot.Pod
+	for _, r := range d.snapshot.Relocations {
+		if belongsTo(g, r) {
+			pods = append(pods, r.Unreplaced()...)
 		}
 	}
+	for k := 0; k < len(d.evictions) && d.victims.OfGang[g.ID] > 0; k++ {
+		if e := d.evictions[k]; e.Gang == g && e.Relocates {
+			pods = append(pods, e.Pods...)
+		}
+	}
+	for _, p := range pods {
+		if p.Group == group {
+			n++
+		}
+	}
+	return n
 }
 
 // placeStandIns places a copy of each pod that fits, and returns these copies.

@@ -139,10 +139,13 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
-		grant.Replicas = d.remainingReplicas(o, grp) + o.Replicas[grp.Name]
+		remaining := d.remainingReplicas(o, grp)
+		grant.Replicas = remaining + o.Replicas[grp.Name]
 		grant.Reason = d.explainer.Replicas(o, grp.Name, grant.Replicas > grp.Workers.Replicas)
 		switch {
 		case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
+			// Capacity is held for workers that are moved, but KubeRay replaces them only if the limit still allows it.
+			grant.Replicas = max(grant.Replicas, remaining+grp.Workers.ReplicasFor(d.movingPods(g, grp.Name)))
 			d.addPossibleReplicas(o, grp, &grant)
 		case d.isStalled(grp.Workers): // Lowering the replicas would remove the existing pods, and not the missing ones.
 			grant.Replicas += grp.Workers.Missing / grp.Workers.Hosts
