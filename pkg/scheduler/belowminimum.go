@@ -87,11 +87,11 @@ func (d *decision) replace(o *facts.Outcome) {
 	for _, r := range started {
 		d.record(r.Item, r)
 	}
-	d.evictions = append(d.evictions, facts.Eviction{
-		Victim:      victim,
-		Beneficiary: started[0].Item.Gang,
-		Reason:      explain.ForReplacements(started),
-	})
+	e := facts.Eviction{Victim: victim, Beneficiary: started[0].Item.Gang, Reason: explain.ForReplacements(started)}
+	if len(started) == 1 {
+		e.Item = started[0].Item
+	}
+	d.evictions = append(d.evictions, e)
 }
 
 // separateEquivalents must be called before gangs that could not be scheduled get capacity after all. The gangs that were skipped because

@@ -45,6 +45,9 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 	for _, c := range result.Placed {
 		e.Successors = append(e.Successors, c.Pod)
 	}
+	if result.Reason == plan.WaitingForPreemption {
+		d.holdStandIns(o.Info, e.Successors)
+	}
 	d.evictions = append(d.evictions, e)
 	return true
 }
