@@ -76,6 +76,7 @@ func (e *executor) ApplyStep(p *plan.Plan, step plan.Step) error {
 		e.recordPreemption(s.Beneficiary)
 		return e.setSuspend(s, s.Object, true, string(s.Mode))
 	case plan.Resume:
+		e.manager.cache.RecordResume(s.Gang.GangID(), e.cluster.Now)
 		return e.setSuspend(s, s.Object, false, "")
 	case plan.ResizeWorkerGroup:
 		e.recordPreemption(s.Beneficiaries...)

@@ -157,10 +157,9 @@ func (c *churn) schedule() {
 		c.history.Add(overview.Input{Snapshot: c.Decided(), Plan: p, History: &c.history})
 		c.check(c.Apply(p))
 		for _, step := range p.Steps {
-			switch step := step.(type) {
+			switch step.(type) {
 			case plan.Resume:
 				c.resumed++
-				c.manager.cache.RecordResume(step.Gang.GangID(), c.Now) // as the executor does
 			case plan.Evict:
 				c.evicted++
 			}
