@@ -28,21 +28,22 @@ func (d *decision) keepOrTerminateNodes() {
 	d.requeueAt(next)
 	d.requeueAt(d.market.Limits.RetryAt)
 	early := scaling.NodesToTerminateEarly(d.snapshot, room, d.reachedLimits(), terminations)
-	d.plan.Steps = append(d.plan.Steps, slices.Concat(slices.DeleteFunc(spare.purchases, d.upsetsSpread), terminations, early)...)
+	purchases := slices.DeleteFunc(spare.purchases, func(step plan.Step) bool {
+		return d.upsetsSpread(step, slices.Collect(maps.Values(d.outcomes)))
+	})
+	d.plan.Steps = append(d.plan.Steps, slices.Concat(purchases, terminations, early)...)
 }
 
-// upsetsSpread reports whether a purchase of spare nodes has to wait until some gang has started on its own new nodes. An empty node in
-// another domain raises the skew of a topology spread, so the gang would no longer fit, and would have bought its nodes in vain.
-func (d *decision) upsetsSpread(step plan.Step) bool {
+// upsetsSpread reports whether a purchase has to wait until some other gangs have started on their own new nodes. An empty node in
+// another domain raises the skew of a topology spread, so such a gang would no longer fit, and would have bought its nodes in vain.
+func (d *decision) upsetsSpread(step plan.Step, others []*facts.Outcome) bool {
 	request, _ := step.(plan.CreateCapacityRequest)
-	for _, o := range d.outcomes {
-		if o.Result.Reason == plan.WaitingForNodes && slices.ContainsFunc(request.Purchases, func(part plan.RequestedNodes) bool {
-			return cluster.AddsDomain(d.snapshot.NodeGroup(part.Group).In(part.Zone).Template, o.Result.Placed)
-		}) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(others, func(o *facts.Outcome) bool {
+		return o.Result.Reason == plan.WaitingForNodes && o.Ref() != request.Gang &&
+			slices.ContainsFunc(request.Purchases, func(part plan.RequestedNodes) bool {
+				return cluster.AddsDomain(d.snapshot.NodeGroup(part.Group).In(part.Zone).Template, o.Result.Placed)
+			})
+	})
 }
 
 // spareNodes describes what a decision does for CapacityBuffers and warm minimums.
