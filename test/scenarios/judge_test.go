@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
 
@@ -40,7 +41,8 @@ func judgeToTheEnd(s *scenario, _ []string) (output string, _ error) {
 	for {
 		p := s.nextPlan()
 		// A fair share that follows past use keeps moving, so an eviction can begin in the very last moment of the settling time.
-		if slices.ContainsFunc(p.Statuses, func(s *plan.Status) bool { return s.Reason == plan.WaitingForPreemption }) {
+		if slices.ContainsFunc(p.Statuses, func(s *plan.Status) bool { return s.Reason == plan.WaitingForPreemption }) ||
+			slices.ContainsFunc(s.judge.World.Pods(), func(p *corev1.Pod) bool { return p.DeletionTimestamp != nil }) {
 			printed, err := pass(s, []string{"1h"})
 			if output += printed; err != nil {
 				return output, err
