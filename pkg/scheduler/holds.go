@@ -37,7 +37,7 @@ func (d *decision) noteHold(item *queue.Item, result *facts.Result) {
 	h := hold{item: item, upTo: cluster.Terminating}
 	if result.Reason == plan.Running {
 		h.upTo = cluster.Free
-	} else if result.Reason != plan.WaitingForPreemption {
+	} else if result.Reason != plan.WaitingForPreemption && !result.Terminating {
 		return
 	}
 	binds := result.Reason == plan.Running && item.Binds()
