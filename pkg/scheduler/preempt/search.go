@@ -119,7 +119,8 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 		}
 		c.Journal.Rollback(checkpoint)
 		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
-		if err != nil || !s.hasRegrets || len(forLimits) == 0 || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
+		mayRegret := len(forLimits) > 0 && (s.hasRegrets || !forLimits[0].Whole && forLimits[0].Gang.Queue != p.Gang.Queue)
+		if err != nil || !mayRegret || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
 			return nil, s.obstacle(p), err
 		}
 		s.passedOver = append(s.passedOver, forLimits[0])
