@@ -36,7 +36,12 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 		return (mayBuy || len(orders) == 0) && d.market.MayCost(buffer, d.market.HourlyCostSince(changes))
 	}
 	checkpoint := d.journal.Checkpoint()
-	why, err := purchase.Add(pods)
+	var why *scaling.Unavailable
+	// A purchase would rather add nodes than use several zones, which is not worth it if the existing nodes are enough.
+	fits, err := d.nodes.Place(pods, cluster.Search{UpTo: cluster.Purchased, Gang: b})
+	if !fits && err == nil {
+		why, err = purchase.Add(pods)
+	}
 	if why != nil || err != nil || !isAffordable() { // Unlike a gang, a buffer is also useful if only some of its pods get capacity.
 		d.journal.Rollback(checkpoint)
 		s.Free, why, err = d.addEach(purchase, pods, isAffordable)
