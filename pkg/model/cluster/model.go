@@ -361,12 +361,11 @@ func (m *Model) Version() uint64 { return m.version }
 
 // PlacedSince returns the placements of a gang's pods that were made after the given number of changes and are still in effect.
 func (m *Model) PlacedSince(changes int, id snapshot.GangID) (placed []snapshot.PlannedChange) {
-	for _, c := range m.Changes[changes:] {
-		switch {
-		case c.Pod.Gang != id:
-		case c.Node != nil:
+	first, _ := slices.BinarySearch(m.placements[id], changes)
+	for _, k := range m.placements[id][first:] {
+		if c := m.Changes[k]; c.Node != nil {
 			placed = append(placed, c)
-		default: // The pod was taken off its node again.
+		} else { // The pod was taken off its node again.
 			placed = slices.DeleteFunc(placed, func(o snapshot.PlannedChange) bool { return o.Pod == c.Pod })
 		}
 	}
