@@ -184,8 +184,8 @@ func (p *placer) domainTree(d demand, depth int, later growth) *domain {
 			}
 		}
 	}
-	for n, count := range p.templatesFor(later) {
-		visit(p.keysOf(n, levels), room{forGrowth: count * slots(later.pod, &Node{Node: n}, n.Free())})
+	for _, g := range p.poolsFor(later) {
+		visit(p.keysOf(g.Template, levels), room{forGrowth: moreNodes(g) * slots(later.pod, &Node{Node: g.Template}, g.Template.Free())})
 	}
 	for n := range p.nodesOf(p.gang, d.constraint, d.pods) {
 		visit(p.keysOf(n, levels), room{isHome: true})

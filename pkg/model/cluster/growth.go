@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"iter"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -48,23 +47,29 @@ func (g growth) gpus() int64 {
 	return leastGPUs(g.pod) * int64(g.count)
 }
 
-// templatesFor yields a template node for each zone of each node group that suits the later pods, together with the number of nodes
-// that the group may still add.
-func (m *Model) templatesFor(later growth) iter.Seq2[*snapshot.Node, int] {
-	return func(yield func(*snapshot.Node, int) bool) {
-		for _, g := range m.snapshot.NodeGroups {
-			templates, more := []*snapshot.Node{g.Template}, g.Max-len(g.Instances)
-			if len(g.Zones) > 0 {
-				templates = nil
-			}
-			for _, zone := range g.Zones {
-				templates = append(templates, zone.Template)
-			}
-			for _, n := range templates {
-				if later.count > 0 && more > 0 && n != nil && m.Suits(later.pod, n) && !yield(n, more) {
-					return
-				}
-			}
+// poolsFor returns a view of each node group in each of its zones in which nodes can be added for the later pods. Pools whose last launch
+// has failed count only if there are no others, because the cloud may refuse for hours.
+func (m *Model) poolsFor(later growth) (pools []*snapshot.NodeGroup) {
+	if later.count == 0 {
+		return nil
+	}
+	for _, g := range m.snapshot.NodeGroups {
+		if len(g.Zones) == 0 {
+			pools = append(pools, g)
+		}
+		for _, zone := range g.Zones {
+			pools = append(pools, g.In(zone.Name))
 		}
 	}
+	pools = slices.DeleteFunc(pools, func(g *snapshot.NodeGroup) bool {
+		return moreNodes(g) <= 0 || g.Template == nil || !m.Suits(later.pod, g.Template)
+	})
+	hasFailed := func(g *snapshot.NodeGroup) bool { return len(g.LaunchFailures) > 0 }
+	if healthy := slices.DeleteFunc(slices.Clone(pools), hasFailed); len(healthy) > 0 {
+		return healthy
+	}
+	return pools
 }
+
+// moreNodes returns the number of nodes that a node group may still add.
+func moreNodes(g *snapshot.NodeGroup) int { return g.Max - len(g.Instances) }

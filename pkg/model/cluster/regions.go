@@ -179,8 +179,8 @@ func (p *placer) gpuDomains(c *snapshot.TopologyConstraint, later growth) (domai
 			}
 		}
 	}
-	for n, count := range p.templatesFor(later) {
-		add(n).forGrowth += n.Allocatable.MilliGPU * int64(count)
+	for _, g := range p.poolsFor(later) {
+		add(g.Template).forGrowth += g.Template.Allocatable.MilliGPU * int64(moreNodes(g))
 	}
 	slices.SortFunc(domains[growing:], func(a, b gpuDomain) int { return cmp.Compare(a.key, b.key) })
 	return domains
