@@ -108,7 +108,7 @@ func (e *Executor) executeStep(ctx, callCtx context.Context, step plan.Step, run
 		_, err := e.attempt("purchase for "+s.Gang.UID, func() error { return e.requests.create(callCtx, s) })
 		run.uncounted = e.requests.hasUnconfirmed()
 		if r := e.cache.Request(s.Gang.Namespace, s.Request); r != nil {
-			e.launcher.start(ctx, r)
+			e.launcher.start(ctx, r, s.Probes())
 		}
 		return err
 	case plan.UpdateCapacityRequest:

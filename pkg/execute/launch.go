@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -54,12 +55,12 @@ func (l *launcher) continueOpenRequests(ctx context.Context) {
 			l.tasks.start(launchKey(r), func() { l.releaseRequest(ctx, r, r.Status.Nodes) })
 			continue
 		}
-		l.start(ctx, r)
+		l.start(ctx, r, nil)
 	}
 }
 
-// start launches the nodes of a request in the background and records the outcome.
-func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
+// start launches the nodes of a request in the background and records the outcome. probes is the argument of LaunchInStages.
+func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest, probes []string) {
 	l.tasks.start(launchKey(r), func() {
 		if latest := l.cache.Request(r.Namespace, r.Name); latest != nil && isTrue(latest, v1alpha1.ConditionReleased) {
 			return // The request was closed after the caller had read it.
@@ -68,12 +69,16 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 		defer cancel(nil)
 		l.stoppers.Store(keyOf(r), cancel)
 		defer l.stoppers.Delete(keyOf(r))
-		if !isTrue(r, v1alpha1.ConditionAccepted) { // A launch may take a minute, and users should see that it has begun.
+		if isTrue(r, v1alpha1.ConditionAccepted) {
+			probes = nil // Any of the launches may have been made before, and only repeating it reveals its instances.
+		} else { // A launch may take a minute, and users should see that it has begun.
 			if err := l.status.patch(ctx, r, nil, launchingCondition); err != nil {
 				l.log.Error(err, "Failed to set CapacityRequest status before the launch", "request", keyOf(r))
 			}
 		}
-		launches := l.launchAll(ctx, waitCtx, cancel, r)
+		launches := LaunchInStages(r, probes, func(parts []v1alpha1.NodeRequest) []LaunchOutcome {
+			return l.launchAll(ctx, waitCtx, cancel, r, parts)
+		})
 		var errs []error
 		for _, launch := range launches {
 			errs = append(errs, launch.Err)
@@ -89,12 +94,35 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest) {
 	})
 }
 
-// launchAll launches the nodes of a request in all its node groups and zones in parallel. When one launch fails, it stops
-// waiting for the others, because a gang cannot use only some of its nodes.
-func (l *launcher) launchAll(
-	ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest,
-) []LaunchOutcome {
+// LaunchInStages first launches the parts of a request whose client tokens are in probes, and launches the other parts only if that succeeds.
+// It returns an outcome for each part, in the order of the request.
+func LaunchInStages(r *v1alpha1.CapacityRequest, probes []string, launch func([]v1alpha1.NodeRequest) []LaunchOutcome) []LaunchOutcome {
 	parts := r.Spec.Launches()
+	outcomes, failed := make([]LaunchOutcome, len(parts)), false
+	for _, isProbe := range [...]bool{true, false} {
+		var stage []v1alpha1.NodeRequest
+		var positions []int
+		for k, n := range parts {
+			if slices.Contains(probes, n.ClientToken) == isProbe {
+				stage, positions = append(stage, n), append(positions, k)
+				outcomes[k] = LaunchOutcome{Request: n, Err: errOtherGroupFailed}
+			}
+		}
+		if failed {
+			break
+		}
+		for k, outcome := range launch(stage) {
+			outcomes[positions[k]], failed = outcome, failed || outcome.Err != nil
+		}
+	}
+	return outcomes
+}
+
+// launchAll launches some parts of a request in parallel. When one launch fails, it stops waiting for the others, because a gang cannot use
+// only some of its nodes.
+func (l *launcher) launchAll(
+	ctx, waitCtx context.Context, cancel context.CancelCauseFunc, r *v1alpha1.CapacityRequest, parts []v1alpha1.NodeRequest,
+) []LaunchOutcome {
 	launches := make([]LaunchOutcome, len(parts))
 	var all sync.WaitGroup
 	var first firstLaunch

@@ -145,3 +145,26 @@ func TestRequestForTwoZonesAfterRollback(t *testing.T) {
 		t.Errorf("nodes (-want +got):\n%s", diff)
 	}
 }
+
+func TestProbeIsLaunchedFirst(t *testing.T) {
+	for capacity, want := range map[int][]string{0: nil, 2: {"b", "b", "a"}} {
+		t.Run(fmt.Sprintf("%d instances in the zone of the probe", capacity), func(t *testing.T) {
+			provider := &zonalCloud{capacity: map[string]int{"a": 8, "b": capacity}}
+			e, _ := newExecutor(t, provider)
+			step := inTwoZones
+			step.Purchases = slices.Clone(step.Purchases)
+			step.Purchases[1].IsProbe = true
+			if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{step}}); err != nil {
+				t.Fatal(err)
+			}
+			e.Wait()
+			var got []string
+			for _, i := range provider.launched {
+				got = append(got, i.Zone)
+			}
+			if diff := cmp.Diff(want, got); diff != "" {
+				t.Errorf("zones of the launched instances (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

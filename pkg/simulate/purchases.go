@@ -44,13 +44,15 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 		return // An earlier plan has launched the nodes.
 	}
 	var failure error
-	var launches []execute.LaunchOutcome
-	for _, n := range r.Spec.Launches() {
-		g := e.cloud.Groups[n.NodeGroup]
-		ids, err := g.launchIn(cmp.Or(g.Zone, n.Zone), e.cluster.Now, int(n.Count), n.ClientToken, r.Namespace+"/"+r.Name)
-		failure = errors.Join(failure, err)
-		launches = append(launches, execute.LaunchOutcome{Request: n, Instances: ids, Err: err})
-	}
+	launches := execute.LaunchInStages(r, s.Probes(), func(parts []v1alpha1.NodeRequest) (outcomes []execute.LaunchOutcome) {
+		for _, n := range parts {
+			g := e.cloud.Groups[n.NodeGroup]
+			ids, err := g.launchIn(cmp.Or(g.Zone, n.Zone), e.cluster.Now, int(n.Count), n.ClientToken, r.Namespace+"/"+r.Name)
+			failure = errors.Join(failure, err)
+			outcomes = append(outcomes, execute.LaunchOutcome{Request: n, Instances: ids, Err: err})
+		}
+		return outcomes
+	})
 	nodes := execute.NodeStatuses(e.manager.cache, launches, e.cluster.Now)
 	conditions := execute.LaunchConditions(r, failure)
 	if failure != nil {

@@ -18,6 +18,8 @@ type RequestedNodes struct {
 	Zone  string `json:"zone,omitempty"`
 	// Token makes the launch idempotent, because the cloud launches only once for the same token.
 	Token string `json:"token"`
+	// IsProbe is true if the cloud has refused the last launch of such nodes.
+	IsProbe bool `json:"-"`
 
 	// Pods lists the pods that the nodes are for. It is nil unless another autoscaler has to be told about them.
 	Pods []PlannedPod `json:"pods,omitempty"`
@@ -49,6 +51,17 @@ func (CreateCapacityRequest) Kind() string { return "CreateCapacityRequest" }
 // String implements Step.
 func (c CreateCapacityRequest) String() string {
 	return fmt.Sprintf("create capacity request %s for %s: %s (%s/h)", c.Request, c.Gang, c.Nodes(), c.HourlyCost)
+}
+
+// Probes returns the tokens of the launches that go first, because the cloud is likely to refuse them. The other launches follow only if
+// these succeed. Otherwise, each retry for a GPU that is sold out would launch and terminate the CPU nodes of the same gang.
+func (c CreateCapacityRequest) Probes() (tokens []string) {
+	for _, p := range c.Purchases {
+		if p.IsProbe {
+			tokens = append(tokens, p.Token)
+		}
+	}
+	return tokens
 }
 
 // Nodes says what is bought, as in "4 x g5-xlarge, 1 x m5-large". If the nodes of a group are bought in several zones, it also names
