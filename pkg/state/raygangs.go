@@ -120,7 +120,7 @@ func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, membe
 	case isSuspendable(j):
 		g.Ray.Suspendable = g.RootOwner
 		g.Ray.StartSuspended = b.queues.startsSuspended(settings.Queue, settings.Annotations)
-	case finished && rc != nil:
+	case finished && rc != nil && rc.DeletionTimestamp == nil:
 		g.Ray.Suspendable = rayRef("RayCluster", rc)
 		setIdleTimeout(g, rc)
 	}
