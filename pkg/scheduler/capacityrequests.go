@@ -226,6 +226,10 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	own.Accept = func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
 
 	checkpoint, rest := d.journal.Checkpoint(), *item
+	if d.hasBoughtForRestart(item.Gang) {
+		d.outcome(item.Gang).AwaitsRestart = !d.place(item, anywhere, plan.WaitingForNodes).Holds
+		d.journal.Rollback(checkpoint)
+	}
 	// placeEach places the pods one by one, and leaves the pods that do not fit in rest. Each pod tries the nodes that were bought for the
 	// gang first, unless it is a pod without GPUs in a gang that needs GPUs.
 	placeEach := func() {

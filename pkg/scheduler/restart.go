@@ -36,6 +36,7 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 	}
 	if result.Reason == plan.WaitingForNodes && (result.Purchase == nil || !needsPendingPods(result.Purchase)) {
 		d.preemption.Spare(victim)
+		o.AwaitsRestart = true
 		if result.Purchase != nil {
 			o.Result, o.Purchase = result, result.Purchase
 		}

@@ -104,6 +104,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	if place <= maxPlaces { // The gangs behind these places share one status.
 		x.addUpgrade(g, r, g.Minimum, &s)
 	}
+	if o.AwaitsRestart && g == o.Info && r.Reason == plan.WaitingForNodes {
+		s.Message = s.Message.Then("Its missing pods do not fit beside the running ones, so all of its pods will restart elsewhere")
+	}
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
 		s.Message = s.Message.Then("It was preempted for %s", s.PreemptedFor)

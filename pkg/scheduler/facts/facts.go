@@ -148,6 +148,8 @@ type Outcome struct {
 
 	// AwaitsRoom is true if nodes were emptied for the gang, and count against a scaling limit until they are terminated.
 	AwaitsRoom bool
+	// AwaitsRestart is true if the gang runs below its minimum, and starts again as a whole when the nodes that it waits for are usable.
+	AwaitsRestart bool
 	// GaveWay is true if another gang has taken capacity that was held for this one. That happens at most once in a decision, so that two
 	// gangs cannot take it from each other forever.
 	GaveWay bool
