@@ -17,7 +17,7 @@ import (
 
 // stopBelowMinimum decides what happens to a gang that runs with fewer pods than its minimum and finds no capacity for the missing pods. A
 // gang that has never had its minimum cannot be doing any work, so it is stopped. Any other gang keeps running, unless it can restart
-// elsewhere or other gangs can make better use of its capacity.
+// elsewhere or other gangs can make better use of its capacity. Giving up some of its own elastic pods harms it least, so that comes first.
 func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
 		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
@@ -28,7 +28,7 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if o.WasComplete {
-		if !d.restart(o, true) {
+		if !d.shrink(o) && !d.restart(o, true) {
 			d.replace(o)
 		}
 		return
@@ -36,6 +36,44 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	if victim := d.preemption.EvictGang(o.Info); victim != nil {
 		d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
 	}
+}
+
+// shrink evicts elastic pods of a gang so that the missing pods of its minimum can take their place. It reports whether that is possible.
+func (d *decision) shrink(o *facts.Outcome) bool {
+	if !lacksCapacity(o) || d.outOfBudget() {
+		return false
+	}
+	item, before := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}, d.victims.Evicted
+	result := d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
+		victims := d.preemption.EvictElastic(o.Info)
+		if len(victims) == 0 || d.queues.Exceeded(o.Info, item.Request, queue.Allocated) != nil {
+			return facts.Result{}
+		}
+		found := d.awaitTerminating(item)
+		if !found.Holds {
+			return found
+		}
+		victims, err := d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
+		if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
+			return facts.Result{} // The next decision tries again.
+		}
+		found.Victims = victims
+		return found
+	})
+	if !result.Holds {
+		return false
+	}
+	for _, v := range result.Victims {
+		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
+	}
+	d.separateEquivalents([]facts.Result{result})
+	d.record(item, result)
+	return true
+}
+
+// lacksCapacity reports whether nothing but capacity keeps a gang from getting its missing pods.
+func lacksCapacity(o *facts.Outcome) bool {
+	return o.Result.Cause == 0 && !o.Result.Provisional && o.Result.Reason != plan.BackingOff
 }
 
 // podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten

@@ -18,7 +18,7 @@ import (
 // If that place is on new nodes, the gang keeps running until they are usable, so that it loses nothing if the cloud refuses them. mayBuy is
 // false when that time has come.
 func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
-	if !o.Restartable || o.Result.Cause != 0 || o.Result.Provisional || o.Result.Reason == plan.BackingOff || d.outOfBudget() {
+	if !o.Restartable || !lacksCapacity(o) || d.outOfBudget() {
 		return false
 	}
 	checkpoint, before, evictions := d.journal.Checkpoint(), d.victims.Evicted, len(d.evictions)

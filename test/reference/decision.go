@@ -135,6 +135,25 @@ func (d *decision) checkNecessary(e eviction) {
 	}
 }
 
+// checkRestarts reports a violation if a gang is restarted although its missing pods could have the place of its own elastic pods. They may
+// use only the nodes of those pods, because the plan may hold any other capacity for someone else.
+func (d *decision) checkRestarts() {
+	for _, g := range d.restarting {
+		for _, v := range g.losses() {
+			if len(v.pods) == len(g.running()) || d.mayBeProtected(g) {
+				continue
+			}
+			q := question{pods: g.missing(), staying: without(d.running, v.pods), evicted: v.pods}
+			q.allows = func(p *pod, n *node) bool {
+				return slices.ContainsFunc(v.pods, func(o *pod) bool { return o.node == n })
+			}
+			if p, ok := d.place(q); ok {
+				d.violated(LeastHarm, "a gang is restarted although it could shrink", "%s without %s: %s", g, podNames(v.pods), p)
+			}
+		}
+	}
+}
+
 // stopsAnyway reports whether other evictions take a gang below its minimum, so that the pods of this one could not stay either.
 func (d *decision) stopsAnyway(e eviction) bool {
 	others := without(d.leaving, e.pods)

@@ -175,6 +175,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		d.checkEnough(e)
 		d.checkQuotaOfVictim(e)
 	}
+	d.checkRestarts()
 	d.checkPurchases()
 	d.checkBinds()
 	d.checkReclaims()

@@ -45,6 +45,11 @@ func BelowMinimum(g *gang.Info) message.Text {
 	return message.Format("because it has been below its minimum for %s and cannot be completed", g.BelowMinimumGrace)
 }
 
+// ForOwnMinimum is for elastic pods that give way to the missing pods of their own gang.
+func ForOwnMinimum() message.Text {
+	return message.Plain("because the workload runs below its minimum, and its missing pods need the capacity")
+}
+
 // ToRestart is for a gang that cannot regain its minimum where it runs.
 func ToRestart() message.Text {
 	return message.Plain("to start again elsewhere, because it runs below its minimum, and the rest does not fit beside it")

@@ -176,6 +176,8 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 		return message.Format("the fit check failed%s", message.ForOperators(message.Plain(": "+r.Err.Error())))
 	case r.Victims != nil && r.Relocated:
 		return message.Format("capmgr is moving %s to other nodes to make room for it", victimsText(r))
+	case r.Victims != nil && r.Item != nil && r.Victims[0].Gang == r.Item.Gang:
+		return message.Plain("capmgr is evicting some of its elastic pods to make room for the missing pods of its minimum")
 	case r.Victims != nil:
 		return message.Format("capmgr is evicting %s to make room for it", victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:

@@ -48,6 +48,17 @@ func (c Cluster) EvictGang(g *gang.Info) *Victim {
 	return c.evictPods(g, pods, true)
 }
 
+// EvictElastic evicts all elastic replicas of a gang, as far as PodDisruptionBudgets allow it.
+func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
+	for _, v := range partsOf(g) {
+		if !v.Whole && !c.Victims.blocked(v.Pods) {
+			c.evict(v)
+			victims = append(victims, v)
+		}
+	}
+	return victims
+}
+
 // EvictOn evicts the running pods of a gang on one node. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
 func (c Cluster) EvictOn(node string, g *gang.Info) *Victim {
 	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Node != node || c.Victims.IsEvicted(p) })
