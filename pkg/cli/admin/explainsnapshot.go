@@ -10,6 +10,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/spelling"
@@ -23,6 +26,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 )
 
 // addSnapshotFlag lets the explain command read a snapshot file. The flag is added here because the kubectl plugin has no scheduler.
@@ -79,15 +83,8 @@ func explainSnapshot(
 	w.SetStartEstimates(estimateStarts(ctx, s, s.Config))
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
-	var statuses []plan.Status
 	all := w.Decide().Statuses
-	for _, status := range all {
-		if concerns(status, wanted) {
-			advised := *status
-			advised.Advice = overview.FullAdvice(w.Decided(), status)
-			statuses = append(statuses, advised)
-		}
-	}
+	statuses := statusesIn(w.Decided(), all, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.
 	if len(statuses) == 0 {
 		return errors.New(wanted + " does not exist, has finished, or is for another scheduler" + suggestNamesake(all, t.Name))
 	}
@@ -96,6 +93,66 @@ func explainSnapshot(
 		requests = append(requests, *r)
 	}
 	return p.Statuses(statuses, requests)
+}
+
+// statusesIn returns the statuses of a workload. If it has none of its own, it returns those of the gangs whose pods it owns. If
+// summarize is true, the pods that are scheduled one by one share a single status, as they do for a live cluster.
+func statusesIn(
+	s *snapshot.Snapshot, all []*plan.Status, objects []runtime.Object, workload string, summarize bool,
+) (statuses []plan.Status) {
+	advised := func(status *plan.Status) plan.Status {
+		out := *status
+		out.Advice = overview.FullAdvice(s, status)
+		return out
+	}
+	for _, status := range all {
+		if concerns(status, workload) {
+			statuses = append(statuses, advised(status))
+		}
+	}
+	if len(statuses) > 0 {
+		return statuses
+	}
+	var pods []*plan.Status
+	var owner snapshot.ObjectRef
+	ownersOf := ownersAmong(objects)
+	for k, g := range s.Gangs { // The gangs and their statuses are in the same order.
+		above := ownersOf(g)
+		switch at := slices.IndexFunc(above, func(o snapshot.ObjectRef) bool { return o.String() == workload }); {
+		case at < 0:
+		case g.Kind == "Pod" && summarize:
+			owner, pods = above[at], append(pods, new(advised(all[k])))
+		default:
+			statuses = append(statuses, advised(all[k]))
+		}
+	}
+	if len(pods) > 0 {
+		statuses = append(statuses, plan.ForController(owner, pods))
+	}
+	return statuses
+}
+
+// ownersAmong returns a function that lists the owners of a gang's pods. It reads the owner references, so that it also finds a top
+// owner that is not among the objects.
+func ownersAmong(objects []runtime.Object) func(*snapshot.Gang) []snapshot.ObjectRef {
+	byUID := map[types.UID]store.Object{}
+	for _, object := range objects {
+		if o, is := object.(store.Object); is {
+			byUID[o.GetUID()] = o
+		}
+	}
+	return func(g *snapshot.Gang) []snapshot.ObjectRef {
+		above := []snapshot.ObjectRef{g.RootOwner}
+		if len(g.Members) > 0 {
+			_, _ = owners.Walk(g.Members[0].Object, func(ref *metav1.OwnerReference) (store.Object, error) { // This lookup cannot fail.
+				above = append(above, snapshot.ObjectRef{
+					APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: g.Namespace, Name: ref.Name, UID: string(ref.UID),
+				})
+				return byUID[ref.UID], nil
+			})
+		}
+		return above
+	}
 }
 
 // suggestNamesake returns a sentence that points to a workload with the same or a similar name, of any kind and in any namespace.
@@ -160,7 +217,7 @@ func gangOf(s *snapshot.Snapshot, workload string) string {
 
 // concerns reports whether a status belongs to a workload, which is given as "kind/namespace/name".
 func concerns(s *plan.Status, workload string) bool {
-	return slices.ContainsFunc(append(s.Objects(), s.Controller), func(o snapshot.ObjectRef) bool {
+	return slices.ContainsFunc(s.Objects(), func(o snapshot.ObjectRef) bool {
 		return o.String() == workload
 	})
 }

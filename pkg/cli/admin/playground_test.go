@@ -3,6 +3,7 @@ package admin
 import (
 	"bufio"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
@@ -298,4 +299,21 @@ func TestPlaygroundWithANodePool(t *testing.T) {
 	p.pass(10 * time.Minute)
 	prints(t, "explain --playground job/bert", "Running")
 	prints(t, "explain --playground nodegroup/gpu-g5-xlarge", "g5.xlarge")
+}
+
+// The pods of these owners are gangs of their own, so no status belongs to the owner itself.
+func TestExplainSummarizesThePodsOfAnOwner(t *testing.T) {
+	p := startPlayground(t, playgroundOptions{})
+	const manifest = "# YAML\n{apiVersion: %s, kind: %s, metadata: {name: mine, labels: {kai.scheduler/queue: absent}}, spec: {%s: 2, " +
+		"template: {spec: {schedulerName: capmgr, containers: [{name: a, resources: {limits: {nvidia.com/gpu: 1}}}]}}}}"
+	for _, c := range []struct{ version, kind, size string }{
+		{"batch/v1", "Job", "parallelism"}, {"apps/v1", "Deployment", "replicas"}, {"apps/v1", "StatefulSet", "replicas"},
+	} {
+		p.write("mine.yaml", fmt.Sprintf(manifest, c.version, c.kind, c.size))
+		p.pass(time.Minute)
+		kind := strings.ToLower(c.kind)
+		prints(t, "explain --playground "+kind+"/mine", kind+"/default/mine in queue absent", "QueueNotFound", "0 of ")
+		prints(t, "explain --playground -o json "+kind+"/mine", `"kind": "Pod"`)
+		prints(t, "explain --playground "+kind+"/other/mine", "does not exist")
+	}
 }
