@@ -100,6 +100,12 @@ func TestMisspelledNamesGetASuggestion(t *testing.T) {
 	mentions(t, "Did you mean raycluster/default/train?", 255, "explain", "--playground", "raycluster/trian")
 }
 
+func TestPlanWarnsAboutThePriorityClassOfAPod(t *testing.T) {
+	startPlayground(t, playgroundOptions{})
+	manifest := strings.Replace(job("a", "serving", "1", "1h"), "Name: capmgr", "Name: capmgr\n      priorityClassName: inferense", 1)
+	prints(t, "plan --playground -f "+fileWith(t, manifest), "the API server refuses new pods", "did you mean inference?")
+}
+
 func TestPlaygroundWarnsAboutItsTrace(t *testing.T) {
 	var out strings.Builder
 	o := playgroundOptions{dir: t.TempDir(), trace: fileWith(t, strings.Replace(oneJob, "queue", "qeue", 1))}

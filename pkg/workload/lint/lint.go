@@ -34,7 +34,7 @@ func PriorityClassesIn(objects []runtime.Object) PriorityClasses {
 	return names
 }
 
-// Workload returns warnings about the labels and annotations of a workload and of all templates in it.
+// Workload returns warnings about the labels, annotations and priority classes of a workload and of all templates in it.
 func Workload(o runtime.Object, classes PriorityClasses) (warnings []string) {
 	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(o)
 	if err != nil {
@@ -44,6 +44,9 @@ func Workload(o runtime.Object, classes PriorityClasses) (warnings []string) {
 	for _, m := range all {
 		warnings = slices.Concat(warnings, m.checkKeys(false), m.checkValues(), m.checkPriorityClass(classes), m.checkForeignLabels(all),
 			m.checkKeysWithoutDomain(all))
+	}
+	for _, name := range podClassesIn(fields) {
+		warnings = append(warnings, checkPodClass(name, classes)...)
 	}
 	slices.Sort(warnings)
 	return slices.Compact(warnings)
@@ -168,6 +171,44 @@ func (m metadata) checkPriorityClass(classes PriorityClasses) (warnings []string
 		}
 	}
 	return warnings
+}
+
+// podClassesIn returns the priority classes of the pod specs at any depth of a value. A pod spec is recognized by its containers,
+// because labels and selectors can have the key priorityClassName too.
+func podClassesIn(value any) (names []string) {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			names = append(names, podClassesIn(item)...)
+		}
+	case map[string]any:
+		name, _ := value["priorityClassName"].(string)
+		if _, isPodSpec := value["containers"]; isPodSpec && name != "" {
+			return []string{name}
+		}
+		for _, child := range value {
+			names = append(names, podClassesIn(child)...)
+		}
+	}
+	return names
+}
+
+// systemClasses exist in every real cluster, but not in a simulated one.
+var systemClasses = PriorityClasses{"system-cluster-critical", "system-node-critical"}
+
+func checkPodClass(name string, classes PriorityClasses) []string {
+	const refusal = "the API server refuses new pods with this spec.priorityClassName"
+	known := slices.Concat(builtInClasses, systemClasses, classes)
+	if slices.Contains(known, name) {
+		return nil
+	}
+	switch suggestion := spelling.Suggestion(name, known); {
+	case classes != nil:
+		return []string{fmt.Sprintf("%s: PriorityClass %q does not exist%s", refusal, name, suggestion)}
+	case suggestion != "":
+		return []string{fmt.Sprintf("%s unless PriorityClass %q exists%s", refusal, name, suggestion)}
+	}
+	return nil
 }
 
 // checkForeignLabels finds the labels of other schedulers. A workload that also has capmgr's label is written for both.

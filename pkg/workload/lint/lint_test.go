@@ -43,6 +43,12 @@ func TestWorkload(t *testing.T) {
 		"metadata: {labels: {example.com/queue: mail, zones: all}}":   "",
 		"metadata: {annotations: {status: done, name: a}}":            "",
 
+		"spec: {template: {spec: {containers: [], priorityClassName: inferense}}}": `"inferense" does not exist; did you mean inference?`,
+		"spec: {groups: [{spec: {containers: [], priorityClassName: absent}}]}":    `PriorityClass "absent" does not exist`,
+		"spec: {containers: [], priorityClassName: urgent}":                        "",
+		"spec: {containers: [], priorityClassName: system-node-critical}":          "",
+		"spec: {selector: {matchLabels: {priorityClassName: inferense}}}":          "",
+
 		"spec: {groups: [{template: {metadata: {annotations: {capmgr.io/zones: one}}}}]}": `must be single; got "one"`,
 	} {
 		got := Workload(objectOf(t, text), PriorityClasses{"urgent"})
