@@ -95,8 +95,8 @@ type playgroundSession struct {
 	page web.Server
 	// isExample is true if the cluster is the built-in example, which comes with a simulated history.
 	isExample bool
-	// now is the time of the last decision.
-	now atomic.Pointer[time.Time]
+	// last is the last decision, which pages can read without waiting for the simulation.
+	last atomic.Pointer[decision]
 	// ledger is replaced whenever the clock has moved, so that pages need not wait for the simulation.
 	ledger atomic.Pointer[ledger.Ledger]
 
@@ -118,7 +118,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	}
 	p.setUpPage()
 	p.cluster, err = playground.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
-		p.now.Store(&s.Now)
+		p.last.Store(&decision{s, done.Statuses})
 		p.page.Record(s, done)
 	})
 	if err != nil {

@@ -100,6 +100,30 @@ func TestEachSuggestionChangesThePage(t *testing.T) {
 	}
 }
 
+func TestSuggestionsEndWithTheirSituation(t *testing.T) {
+	const again = "To start again"
+	p := startExample(t)
+	lacks := func(texts ...string) {
+		t.Helper()
+		_, page := p.request(http.MethodGet, "/ui/")
+		for _, text := range texts {
+			if strings.Contains(page, text) {
+				t.Errorf("at %s, the page says %q", p.page.Now(), text)
+			}
+		}
+	}
+	lacks(again)
+	p.pass(6 * time.Hour) // train has ended, so tune runs.
+	lacks(experiments[0].Before, again)
+	p.shows("/ui/", experiments[1].Before)
+	p.pass(4 * time.Hour)
+	lacks(experiments[0].Before, experiments[1].Before, experiments[2].Before, "Try it")
+	p.shows("/ui/", again)
+
+	p = startPlayground(t, playgroundOptions{})
+	lacks(again)
+}
+
 // advice returns the suggestions for a waiting workload, without the forecast that comes first.
 func (p testPlayground) advice(name string) []overview.Change {
 	p.t.Helper()

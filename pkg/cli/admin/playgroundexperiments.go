@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/console/web"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // experiment is a suggestion on the example's page. It only edits a file, as the user could do by hand.
@@ -20,6 +22,46 @@ type experiment struct {
 
 	// edit returns the new text of the file. An empty text stands for a file that does not exist.
 	edit func(text string) string
+	// applies reports whether the text Before is true. The example's jobs end as its clock runs, so each situation passes.
+	applies func(decision) bool
+}
+
+// decision is a scheduling cycle of the playground.
+type decision struct {
+	*snapshot.Snapshot
+
+	statuses []*plan.Status
+}
+
+// find returns the gang of one of the example's workloads and the reason in its status. Both are empty if the workload is gone.
+func (d decision) find(name string) (snapshot.Gang, plan.Reason) {
+	for k, g := range d.Gangs { // The gangs and their statuses are in the same order.
+		if g.Namespace == "default" && g.Name == name {
+			return *g, d.statuses[k].Reason
+		}
+	}
+	return snapshot.Gang{}, ""
+}
+
+func (d decision) hasReason(name string, want plan.Reason) bool {
+	_, reason := d.find(name)
+	return reason == want
+}
+
+// mustTakeFromVision reports whether no GPU is free, and detector holds at least two GPUs more than the quota of its queue.
+func (d decision) mustTakeFromVision() bool {
+	if slices.ContainsFunc(d.Nodes, func(n *snapshot.Node) bool { return n.Usable && !n.Draining && n.Free().MilliGPU > 0 }) {
+		return false
+	}
+	detector, _ := d.find("detector")
+	var held int64
+	for _, pod := range detector.Members {
+		if pod.Node != "" {
+			held += pod.Request.MilliGPU
+		}
+	}
+	vision := d.Queue("vision")
+	return vision != nil && vision.Quota.MilliGPU != snapshot.Unlimited && held-vision.Quota.MilliGPU >= 2000
 }
 
 var experiments = []experiment{
@@ -32,6 +74,7 @@ var experiments = []experiment{
 		func(text string) string {
 			return strings.Replace(text, "{maxHourlyCost: 12}", "{maxHourlyCost: 15.37}", 1)
 		},
+		func(d decision) bool { return d.hasReason("tune", plan.BudgetExceeded) },
 	},
 	{
 		web.Experiment{
@@ -40,6 +83,9 @@ var experiments = []experiment{
 			After:  "transcribe starts on the GPUs that benchmark has held.",
 		},
 		func(string) string { return "" },
+		func(d decision) bool {
+			return d.hasReason("benchmark", plan.Finished) && d.hasReason("transcribe", plan.WaitingForQuota)
+		},
 	},
 	{
 		web.Experiment{
@@ -48,6 +94,8 @@ var experiments = []experiment{
 			After:  "assistant takes two workers from vision, which is over its quota.",
 		},
 		func(text string) string { return cmp.Or(text, string(exampleFile("assistant.yaml"))) },
+		// After train, short jobs come and go, and the card would keep reappearing although assistant may get their GPUs instead.
+		func(d decision) bool { return d.hasReason("train", plan.Running) && d.mustTakeFromVision() },
 	},
 }
 
@@ -69,14 +117,15 @@ func (e experiment) edited(dir string) (path, before, after string, err error) {
 	return path, string(text), e.edit(string(text)), err
 }
 
-// experiments returns the suggestions for the page. An experiment counts as done if its edit would change nothing.
+// experiments returns the suggestions for the page. An experiment counts as done if its edit would change nothing. One that is
+// not done is left out unless its situation exists.
 func (p *playgroundSession) experiments() (all []web.Experiment) {
 	if !p.isExample {
 		return nil
 	}
 	for _, e := range experiments {
-		if _, before, after, err := e.edited(p.dir); err == nil {
-			e.Done = before == after
+		_, before, after, err := e.edited(p.dir)
+		if e.Done = before == after; err == nil && (e.Done || e.applies(*p.last.Load())) {
 			all = append(all, e.Experiment)
 		}
 	}

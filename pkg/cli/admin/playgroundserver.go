@@ -25,10 +25,11 @@ import (
 // setUpPage connects the manager's web page to the playground. Its only user may see everything.
 func (p *playgroundSession) setUpPage() {
 	p.page.Cluster, p.page.Log = "playground", newLogger(errorsOnly)
-	p.page.Now = func() time.Time { return *p.now.Load() }
+	p.page.Now = func() time.Time { return p.last.Load().Now }
 	p.page.Ledger = p.ledger.Load
 	p.page.Playground = &web.Playground{
 		Speed: p.speed, Directory: p.dir + string(filepath.Separator), Experiments: p.experiments, Run: p.runExperiment,
+		IsExample: p.isExample,
 	}
 	p.page.WebhookError = func() string { return "" }
 	p.page.Viewer = func(*http.Request, []string) (overview.Viewer, error) {

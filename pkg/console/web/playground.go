@@ -3,6 +3,7 @@ package web
 import (
 	"fmt"
 	"net/http"
+	"slices"
 
 	g "maragu.dev/gomponents"
 	h "maragu.dev/gomponents/html"
@@ -16,6 +17,8 @@ type Playground struct {
 	Speed int
 	// Directory has the files that define the cluster.
 	Directory string
+	// IsExample is true for the built-in example, which begins with things to try.
+	IsExample bool
 	// Experiments returns what the user can try. It must not wait for the simulation.
 	Experiments func() []Experiment
 	// Run applies the experiment with the given ID.
@@ -39,11 +42,14 @@ func (p *Playground) card() element {
 	}
 	clock := choose(p.Speed == 0, "Its clock is stopped.", fmt.Sprintf("Its clock runs at %d times real time.", p.Speed))
 	experiments := p.Experiments()
+	isOver := p.IsExample && !slices.ContainsFunc(experiments, func(e Experiment) bool { return !e.Done })
 	card := section("h-playground", true,
 		div("head", h.H2(h.ID("h-playground"), g.Text(choose(len(experiments) > 0, "Things to try", "Playground"))),
 			span("small quiet", g.Text("This cluster is simulated, and buys nothing. "+clock+" To change it, edit the files in "),
 				h.Code(g.Text(p.Directory)))),
-		g.If(len(experiments) > 0, h.Ol(h.Class("experiments"), g.Map(experiments, Experiment.node))))
+		g.If(len(experiments) > 0, h.Ol(h.Class("experiments"), g.Map(experiments, Experiment.node))),
+		g.If(isOver, para("after small", g.Text("No suggestion is left. To start again, stop the playground with Ctrl-C and run the same "+
+			"command again. To undo all changes as well, first delete the directory "), h.Code(g.Text(p.Directory)))))
 	card.class += " playground"
 	return card
 }
