@@ -93,6 +93,8 @@ type playgroundSession struct {
 
 	out  io.Writer
 	page web.Server
+	// address is set once the playground is served.
+	address playgroundAddress
 	// isExample is true if the cluster is the built-in example, which comes with a simulated history.
 	isExample bool
 	// last is the last decision, which pages can read without waiting for the simulation.
@@ -146,7 +148,7 @@ func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error 
 		return err
 	}
 	defer stop()
-	if err := connectToPlayground(page); err != nil {
+	if err := p.address.connect(page); err != nil {
 		return err
 	}
 	fmt.Fprintf(p.out, `The cluster is simulated, and nothing is bought. Its clock moves %d seconds in each second.

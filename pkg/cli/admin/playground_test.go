@@ -220,7 +220,7 @@ func TestPlaygroundKeepsFilesAndNeedsItsToken(t *testing.T) {
 // TestPlaygroundProgram runs the first command of the README, opens the address that it prints, and follows the guide.
 func TestPlaygroundProgram(t *testing.T) {
 	newHome(t)
-	prints(t, "status --playground", "no playground runs")
+	prints(t, "status --playground", "found no running playground")
 	program, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
@@ -316,4 +316,28 @@ func TestExplainSummarizesThePodsOfAnOwner(t *testing.T) {
 		prints(t, "explain --playground -o json "+kind+"/mine", `"kind": "Pod"`)
 		prints(t, "explain --playground "+kind+"/other/mine", "does not exist")
 	}
+}
+
+func TestCommandsAskTheNewestPlaygroundThatRuns(t *testing.T) {
+	startPlayground(t, playgroundOptions{})
+	second, err := newPlayground(t.Context(), playgroundOptions{dir: t.TempDir(), snapshot: "../../../docs/simulate/cluster.json"}, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stop, err := second.serve(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	prints(t, "explain --playground job/finetune", "ScalingLimitReached")
+	addresses := filepath.Dir(second.address.kubeconfig)
+	left := t.TempDir()
+	err = os.CopyFS(left, os.DirFS(addresses))
+	stop()
+	prints(t, "status --playground", "research")
+
+	// A playground that is killed leaves its address behind.
+	if err := errors.Join(err, os.RemoveAll(addresses), os.CopyFS(addresses, os.DirFS(left))); err != nil {
+		t.Fatal(err)
+	}
+	prints(t, "status --playground", "research")
 }

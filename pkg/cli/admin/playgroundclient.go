@@ -2,12 +2,15 @@ package admin
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,27 +18,54 @@ import (
 	"k8s.io/client-go/rest"
 )
 
-var errNoPlayground = errors.New("no playground runs: start one in another terminal with capmgr playground")
-
-// playgroundKubeconfig returns the path of the kubeconfig for the playground that the user started most recently.
-func playgroundKubeconfig() (string, error) {
+// playgroundAddresses returns the directory in which each of the user's playgrounds keeps a kubeconfig while it runs.
+func playgroundAddresses() (string, error) {
 	dir, err := os.UserCacheDir()
 	if err != nil {
 		return "", fmt.Errorf("find the place for the address of the playground: %w", err)
 	}
-	return filepath.Join(dir, "capmgr", "playground.kubeconfig"), nil
+	return filepath.Join(dir, "capmgr", "playgrounds"), nil
 }
 
-func playgroundConnection() (path string, rc *rest.Config, err error) {
-	path, err = playgroundKubeconfig()
+// playgroundAddress says how to reach a playground.
+type playgroundAddress struct {
+	kubeconfig, hostPort string
+}
+
+// findPlayground returns the playground that was started last among those that answer. A file alone does not show that a playground
+// runs, because one that is killed cannot remove it.
+func findPlayground(ctx context.Context) (playgroundAddress, *rest.Config, error) {
+	dir, err := playgroundAddresses()
 	if err != nil {
-		return "", nil, err
+		return playgroundAddress{}, nil, err
 	}
-	rc, err = restConfig(path)
-	if errors.Is(err, os.ErrNotExist) {
-		err = errNoPlayground
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return playgroundAddress{}, nil, fmt.Errorf("read the addresses of the playgrounds: %w", err)
 	}
-	return path, rc, err
+	for _, file := range slices.Backward(files) { // The names are the times at which the playgrounds started.
+		at := playgroundAddress{kubeconfig: filepath.Join(dir, file.Name())}
+		if rc, err := restConfig(at.kubeconfig); err == nil {
+			if at.hostPort = strings.TrimPrefix(rc.Host, "https://"); at.answers(ctx, rc) {
+				return at, rc, nil
+			}
+		}
+	}
+	return playgroundAddress{}, nil, fmt.Errorf("found no running playground in %s: start one in another terminal with capmgr playground", dir)
+}
+
+// answers reports whether the playground is listening. It checks the certificate, because another program may have the port by now.
+func (at playgroundAddress) answers(ctx context.Context, rc *rest.Config) bool {
+	config, err := rest.TLSConfigFor(rc)
+	if err != nil {
+		return false
+	}
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 5 * time.Second}, Config: config}
+	connection, err := dialer.DialContext(ctx, "tcp", at.hostPort)
+	if err == nil {
+		_ = connection.Close()
+	}
+	return err == nil
 }
 
 // addPlaygroundFlag adds --playground to a command. A command that can read snapshots then gets a snapshot of the playground.
@@ -51,18 +81,22 @@ func addPlaygroundFlag(cmd *cobra.Command) {
 				return fmt.Errorf("pass either --playground or --%s", other)
 			}
 		}
+		at, rc, err := findPlayground(cmd.Context())
+		if err != nil {
+			return err
+		}
 		file, err := os.CreateTemp("", "capmgr-playground-*.json")
 		if err != nil {
 			return err
 		}
 		defer os.Remove(file.Name())
-		if err := errors.Join(downloadPlayground(cmd.Context(), file), file.Close()); err != nil {
+		if err := errors.Join(downloadPlayground(cmd.Context(), rc, file), file.Close()); err != nil {
 			return err
 		}
 		if cmd.Flag("snapshot") != nil {
 			err = cmd.Flags().Set("snapshot", file.Name())
 		} else {
-			err = connectToPlayground(cmd)
+			err = at.connect(cmd)
 		}
 		if err != nil {
 			return err
@@ -71,22 +105,14 @@ func addPlaygroundFlag(cmd *cobra.Command) {
 	}
 }
 
-// connectToPlayground points the flags of a command at the playground instead of a real manager.
-func connectToPlayground(cmd *cobra.Command) error {
-	path, rc, err := playgroundConnection()
-	if err != nil {
-		return err
-	}
+// connect points the flags of a command at the playground instead of a real manager.
+func (at playgroundAddress) connect(cmd *cobra.Command) error {
 	f := cmd.Flags()
-	return errors.Join(f.Set("kubeconfig", path), f.Set("manager-address", strings.TrimPrefix(rc.Host, "https://")))
+	return errors.Join(f.Set("kubeconfig", at.kubeconfig), f.Set("manager-address", at.hostPort))
 }
 
 // downloadPlayground asks the playground to apply its files, and writes the resulting snapshot to out.
-func downloadPlayground(ctx context.Context, out io.Writer) error {
-	_, rc, err := playgroundConnection()
-	if err != nil {
-		return err
-	}
+func downloadPlayground(ctx context.Context, rc *rest.Config, out io.Writer) error {
 	rc.Timeout = downloadTimeout
 	client, err := rest.HTTPClientFor(rc)
 	if err != nil {
@@ -98,7 +124,7 @@ func downloadPlayground(ctx context.Context, out io.Writer) error {
 	}
 	response, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("%w (%w)", errNoPlayground, errors.Unwrap(err))
+		return fmt.Errorf("ask the playground: %w", errors.Unwrap(err))
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -51,7 +52,7 @@ func (p *playgroundSession) setUpPage() {
 //
 // The returned function stops the server, and waits for the simulations that its pages have started.
 func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
-	path, err := playgroundKubeconfig()
+	dir, err := playgroundAddresses()
 	if err != nil {
 		return nil, err
 	}
@@ -71,6 +72,8 @@ func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
 	}
 	c.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: token}
 	c.CurrentContext, c.Contexts[name] = name, &clientcmdapi.Context{Cluster: name, AuthInfo: name}
+	path := filepath.Join(dir, fmt.Sprintf("%020d.kubeconfig", time.Now().UnixNano()))
+	p.address = playgroundAddress{kubeconfig: path, hostPort: listener.Addr().String()}
 	if err := clientcmd.WriteToFile(*c, path); err != nil {
 		_ = listener.Close()
 		return nil, fmt.Errorf("save the address of the playground: %w", err)
@@ -82,6 +85,7 @@ func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
 	}
 	go func() { _ = server.ServeTLS(listener, "", "") }() // It returns when the server is closed.
 	return func() {
+		_ = os.Remove(path) // If the file stays, commands find that nothing answers at its address.
 		_ = server.Close()
 		p.page.Close()
 	}, nil
