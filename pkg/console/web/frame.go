@@ -53,6 +53,8 @@ type frame struct {
 	Hidden overview.Hidden
 	// ObservesOnly is true if Spending is the only page.
 	ObservesOnly bool
+	// IsStatic is true for a page that has no Path, and therefore gets no updates.
+	IsStatic bool
 	// Playground is nil in a real cluster.
 	Playground *Playground
 	Page       view
@@ -109,7 +111,7 @@ func (f frame) document() g.Node {
 			h.TitleEl(g.Text(f.title())),
 			h.Link(h.Rel("icon"), h.Href("/ui/assets/icon.svg")),
 			h.Link(h.Rel("stylesheet"), h.Href("/ui/assets/style.css")),
-			h.Script(h.Src("/ui/assets/live.js"), h.Defer())),
+			g.If(!f.IsStatic, h.Script(h.Src("/ui/assets/live.js"), h.Defer()))),
 		h.Body(h.Data("page", f.Path),
 			h.A(h.Class("skip"), h.Href("#main"), g.Text("Skip to the content")),
 			f.header(version),
@@ -127,7 +129,7 @@ func (f frame) header(version string) g.Node {
 		h.A(h.Class("product"), h.Href("/ui/"), h.Img(h.Src("/ui/assets/icon.svg"), h.Alt("")), g.Text("capmgr"),
 			g.If(f.Cluster != "", span("cluster", g.Text(f.Cluster)))),
 		h.Nav(h.Aria("label", "Pages"), choose[g.Node](f.ObservesOnly, spending, g.Group{
-			tab("Overview", "", f.Path == ""),
+			tab("Overview", "", f.Path == "" && !f.IsStatic),
 			tab("Workloads", "workloads/", strings.HasPrefix(f.Path, "workloads/")),
 			tab("Queues", "queues/", strings.HasPrefix(f.Path, "queues/")),
 			spending,
@@ -136,7 +138,7 @@ func (f frame) header(version string) g.Node {
 		g.If(!f.ObservesOnly, h.Form(h.Class("find"), h.Role("search"), h.Action("/ui/workloads/"),
 			h.Input(h.Type("search"), h.Name("q"), h.Aria("label", "Find a workload, queue or node"), h.Placeholder("Search")))),
 		h.A(h.Class("docs"), h.Href(documentation), h.Target("_blank"), h.Rel("noreferrer"), g.Text("Docs")),
-		f.live(version))
+		g.If(!f.IsStatic, f.live(version)))
 }
 
 // hidden returns the note that says what the viewer may not see.

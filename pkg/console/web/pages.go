@@ -52,12 +52,18 @@ func (s *Server) show(r *http.Request, p page) (f frame, err error) {
 
 func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
 	f, err := s.show(r, p)
-	if err != nil {
+	status := http.StatusOK
+	switch {
+	case errors.Is(err, errNotFound):
+		status, f.Page, f.IsStatic = http.StatusNotFound, missingView{isWorkload: strings.HasPrefix(r.URL.Path, "/ui/workloads/")}, true
+	case err != nil:
 		s.fail(w, r, err)
 		return
+	default:
+		f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
 	}
-	f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.WriteHeader(status)
 	_, _ = io.WriteString(w, htmlOf(f.document())) // An error means that the browser has disconnected.
 }
 

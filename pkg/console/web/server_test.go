@@ -126,6 +126,18 @@ func TestHiddenNames(t *testing.T) {
 			t.Errorf("%s: got status %d", path, status)
 		}
 	}
+	_, hidden := get(t, url+"/ui/workloads/vision/raycluster/detector")
+	if _, gone := get(t, url+"/ui/workloads/speech/job/finetune-24"); gone != hidden {
+		t.Errorf("a hidden workload can be told from one that is gone:\n%s\n%s", hidden, gone)
+	}
+	for _, want := range []string{"<header", "may have finished", `href="/ui/workloads/?state=finished"`, `href="/ui/spending/"`} {
+		if !strings.Contains(hidden, want) {
+			t.Errorf("the page of a missing workload lacks %q:\n%s", want, hidden)
+		}
+	}
+	if _, page := get(t, url+"/ui/queues/vision"); !strings.Contains(page, "<header") || strings.Contains(page, "finished") {
+		t.Errorf("the page of a missing queue is\n%s", page)
+	}
 }
 
 // TestTextStaysText puts markup into what users and other components write.
