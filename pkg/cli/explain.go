@@ -124,7 +124,22 @@ func printWithRequests(ctx context.Context, p Printer, c client.Client, namespac
 	return errors.Join(p.Statuses(statuses, list.Items), err)
 }
 
+// PastCostHint is for a workload that cannot be found. Many workloads are deleted when they finish, and only the ledger remembers them.
+const PastCostHint = "If it has finished, capmgr usage --by workload shows what it has cost"
+
+func errFinished(what, state string) error {
+	return fmt.Errorf("%s has finished: %s. To see what it has cost, run capmgr usage --by workload", what, state)
+}
+
 func statusesOf(ctx context.Context, c cluster, namespace string, target Target) ([]plan.Status, error) {
+	statuses, err := statusesByKind(ctx, c, namespace, target)
+	if apierrors.IsNotFound(err) {
+		err = fmt.Errorf("%w. %s", err, PastCostHint)
+	}
+	return statuses, err
+}
+
+func statusesByKind(ctx context.Context, c cluster, namespace string, target Target) ([]plan.Status, error) {
 	if target.Kind == "rayservice" {
 		return ofRayService(ctx, c, namespace, target.Name)
 	}
@@ -186,7 +201,7 @@ func ofRayJob(ctx context.Context, c cluster, namespace, name string) (plan.Stat
 	// The manager stops updating the annotation when the RayCluster is gone, so it may still say that the job runs or waits.
 	last, _ := plan.ParseStatus(j.Annotations[v1alpha1.StatusAnnotation])
 	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) && (rc == nil || last.Reason != plan.Finished) {
-		return plan.Status{}, fmt.Errorf("rayjob %s/%s has finished: %s", namespace, name, j.Status.JobDeploymentStatus)
+		return plan.Status{}, errFinished("rayjob "+namespace+"/"+name, string(j.Status.JobDeploymentStatus))
 	}
 	v, err := withWarning(ctx, c, "RayJob", j, rc)
 	if rc == nil && isRefusedSilently(j) && (err != nil || v.Reason == plan.GangIncomplete && !v.Advice.IsZero()) {

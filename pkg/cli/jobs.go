@@ -3,7 +3,6 @@ package cli
 import (
 	"cmp"
 	"context"
-	"fmt"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -33,7 +32,7 @@ func ofJob(ctx context.Context, c cluster, namespace, name string) (plan.Status,
 	}
 	for _, end := range j.Status.Conditions { // The annotation is not updated after the Job has ended.
 		if end.Status == corev1.ConditionTrue && (end.Type == batchv1.JobComplete || end.Type == batchv1.JobFailed) {
-			return plan.Status{}, fmt.Errorf("job %s/%s has finished: %s", namespace, name, end.Type)
+			return plan.Status{}, errFinished("job "+namespace+"/"+name, string(end.Type))
 		}
 	}
 	kind := batchv1.SchemeGroupVersion.WithKind("Job")

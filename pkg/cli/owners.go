@@ -190,7 +190,7 @@ func (r *ownerReader) checkUnfinished(ctx context.Context, o *metav1.PartialObje
 		return fmt.Errorf("get %s: %w", what, err)
 	}
 	if end := r.workloadKinds().End(u); end != nil {
-		return fmt.Errorf("%s has finished: %s", what, end.State)
+		return errFinished(what, end.State)
 	}
 	return nil
 }

@@ -133,7 +133,8 @@ func TestExplainFinishedRayJob(t *testing.T) {
 	}
 	out, c := &strings.Builder{}, newFakeClient(t, []client.Object{job})
 	err := explain(t.Context(), Printer{Out: out}, c, "ml", targetOf(t, "rayjob/job"))
-	if want := "rayjob ml/job has finished: Failed"; err == nil || err.Error() != want {
+	const want = "rayjob ml/job has finished: Failed. To see what it has cost, run capmgr usage --by workload"
+	if err == nil || err.Error() != want {
 		t.Errorf("got error %v and output %q, want the error %q", err, out, want)
 	}
 }

@@ -3,7 +3,6 @@ package admin
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -86,7 +85,8 @@ func explainSnapshot(
 	all := w.Decide().Statuses
 	statuses := statusesIn(w.Decided(), all, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.
 	if len(statuses) == 0 {
-		return errors.New(wanted + " does not exist, has finished, or is for another scheduler" + suggestNamesake(all, t.Name))
+		return fmt.Errorf("%s does not exist, has finished, or is for another scheduler. %s%s",
+			wanted, cli.PastCostHint, suggestNamesake(all, t.Name))
 	}
 	var requests []v1alpha1.CapacityRequest
 	for _, r := range w.Requests() {

@@ -128,7 +128,7 @@ func TestPlaygroundFollowsItsFiles(t *testing.T) {
 	p.pass(10 * time.Minute)
 	prints(t, "explain --playground job/bert", "Running")
 	p.pass(time.Hour)
-	prints(t, "explain --playground job/bert", "has finished")
+	prints(t, "explain --playground job/bert", "has finished", "capmgr usage --by workload")
 
 	p.write("workloads.yaml", "")
 	p.pass(20 * time.Minute)
