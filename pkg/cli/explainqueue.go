@@ -50,7 +50,7 @@ type queueLimit struct {
 // explainQueue prints a queue of the cluster. It tolerates missing permissions for the ancestors and the configuration, because
 // members of a team often may not read them.
 func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string, budgets func() []usage.Budget) error {
-	queues := map[string]*queuev2.Queue{}
+	queues, listed := map[string]*queuev2.Queue{}, listQueues(cmd.Context(), c)
 	for next := name; next != "" && queues[next] == nil; next = queues[next].Spec.ParentQueue {
 		q := &queuev2.Queue{}
 		err := c.Get(cmd.Context(), client.ObjectKey{Name: next}, q)
@@ -59,13 +59,14 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string, b
 			break
 		}
 		if apierrors.IsNotFound(err) {
-			return fmt.Errorf("get queue %s: %w%s", next, err, spelling.Suggestion(next, queueNames(cmd.Context(), c)))
+			return fmt.Errorf("get queue %s: %w%s", next, err, spelling.Suggestion(next, slices.Sorted(maps.Keys(listed))))
 		}
 		if err != nil {
 			return fmt.Errorf("get queue %s: %w", next, err)
 		}
 		queues[next] = q
 	}
+	maps.Copy(queues, listed) // The siblings and children are needed to add up their quotas.
 	config, err := ConfigOf(cmd)
 	if err != nil && !isHidden(err) {
 		return err
@@ -73,13 +74,13 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string, b
 	return p.Queue(name, queues, config, budgets)
 }
 
-// queueNames returns the names of the cluster's queues, or nil if they cannot be listed.
-func queueNames(ctx context.Context, c client.Client) []string {
+// listQueues returns the cluster's queues by name, or nil if they cannot be listed.
+func listQueues(ctx context.Context, c client.Client) map[string]*queuev2.Queue {
 	list := &queuev2.QueueList{}
 	if c.List(ctx, list) != nil {
 		return nil
 	}
-	return slices.Sorted(maps.Keys(lint.ByName(list)))
+	return lint.ByName(list)
 }
 
 func isHidden(err error) bool { return apierrors.IsNotFound(err) || apierrors.IsForbidden(err) }
@@ -151,8 +152,10 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 // addMistakes adds notes about mistakes that cannot be seen from any single limit.
 func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queuev2.Queue) {
 	e.Notes = append(e.Notes, lint.QueueKeys(q)...)
-	if conflict := lint.CheckQuota(q, queues); conflict != nil {
-		e.Notes = append(e.Notes, message.Plain(conflict.String()).Capitalized().String())
+	for _, conflict := range []*lint.QuotaConflict{lint.CheckQuota(q, queues), lint.CheckChildren(q, queues)} {
+		if conflict != nil {
+			e.Notes = append(e.Notes, message.Plain(conflict.String()).Capitalized().String())
+		}
 	}
 }
 

@@ -9,7 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
@@ -27,6 +29,9 @@ func TestQueueWithInvalidParent(t *testing.T) {
 			}
 			o.(*queuev2.Queue).Spec.ParentQueue = "a/b\nc"
 			return nil
+		},
+		List: func(context.Context, client.WithWatch, client.ObjectList, ...client.ListOption) error {
+			return errors.New("forbidden")
 		},
 	})
 	cmd, out := &cobra.Command{}, &strings.Builder{}
@@ -69,5 +74,27 @@ func TestQueueWithAnnotationKeepsSomeDefaults(t *testing.T) {
 	}
 	if got := strings.Join(fields, " "); got != "maxMonthlyCost nodeGroups" {
 		t.Errorf("got the defaults %q", got)
+	}
+}
+
+func TestQuotasOfChildrenExceedTheLimit(t *testing.T) {
+	scheme := runtime.NewScheme()
+	if err := queuev2.AddToScheme(scheme); err != nil {
+		t.Fatal(err)
+	}
+	builder := fake.NewClientBuilder().WithScheme(scheme)
+	for name, parent := range map[string]string{"dept": "", "a1": "dept", "a2": "dept"} {
+		builder.WithObjects(&queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: queuev2.QueueSpec{
+			ParentQueue: parent, Resources: &queuev2.QueueResources{GPU: queuev2.QueueResource{Quota: 3, Limit: 4}},
+		}})
+	}
+	c := builder.Build()
+	for _, name := range []string{"dept", "a1"} {
+		cmd, out := &cobra.Command{}, &strings.Builder{}
+		cmd.Flags().String("config", "../../deploy/eks/config.yaml", "")
+		err := explainQueue(cmd, Printer{Out: out}, c, name, noBudgets)
+		if err != nil || strings.Count(out.String(), "children of queue dept add up to 6 GPUs, but its limit is 4") != 1 {
+			t.Errorf("%s: got %v and\n%s", name, err, out)
+		}
 	}
 }

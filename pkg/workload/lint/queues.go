@@ -54,9 +54,20 @@ func CheckQuota(q *queuev2.Queue, queues map[string]*queuev2.Queue) *QuotaConfli
 			return &QuotaConflict{Ancestor: a.Name, Limit: limit, Quota: quota}
 		}
 	}
-	for _, sibling := range queues {
-		if sibling.Spec.ParentQueue == parent.Name && sibling.Name != q.Name {
-			quota += max(0, gpusOf(sibling).Quota)
+	return checkSum(parent, q.Name, quota, queues)
+}
+
+// CheckChildren returns a conflict if the GPU quotas of a queue's children add up to more than its limit, and nil otherwise.
+func CheckChildren(parent *queuev2.Queue, queues map[string]*queuev2.Queue) *QuotaConflict {
+	return checkSum(parent, "", 0, queues)
+}
+
+// checkSum compares the quotas of a queue's children with its limit. The quota of the child with the given name is passed separately,
+// because that child may not have been created yet.
+func checkSum(parent *queuev2.Queue, name string, quota float64, queues map[string]*queuev2.Queue) *QuotaConflict {
+	for _, child := range queues {
+		if child.Spec.ParentQueue == parent.Name && child.Name != name {
+			quota += max(0, gpusOf(child).Quota)
 		}
 	}
 	const tolerance = 1e-6 // The sum of fractions is not exact.
