@@ -1,6 +1,7 @@
 package overview_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -54,7 +55,8 @@ func TestSuggestionsLeadToWork(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := incidents.Named("queue-at-limit").Snapshot
 			c.before(s)
-			problems := overview.Of(incidents.Decide(s)).Problems
+			// A lower limit of the parent also causes a warning about its children's quotas, for which nothing waits.
+			problems := slices.DeleteFunc(overview.Of(incidents.Decide(s)).Problems, func(p overview.Problem) bool { return p.Waiting == 0 })
 			if len(problems) != 1 || !containsInOrder(problems[0].Help.String(), c.help) ||
 				problems[0].Command.String() != c.command {
 				t.Fatalf("got %+v", problems)

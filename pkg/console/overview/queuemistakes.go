@@ -16,6 +16,7 @@ const queueMistake = "queue-mistake/"
 // findQueueMistakes reports what is wrong with the definition of a queue, even if no workload waits because of it yet.
 // It must run after the gangs have been checked.
 func (f *finder) findQueueMistakes() {
+	f.checkSumsOfQuotas()
 	for _, q := range f.Snapshot.Queues {
 		f.checkQueueSpec(q)
 		f.checkLimitAnnotation(q, v1alpha1.ScalingAnnotation, q.Scaling)
@@ -54,8 +55,7 @@ func (f *finder) checkLimitAnnotation(q *snapshot.Queue, key string, limits *sna
 	})
 }
 
-// checkQuota reports a quota that the queue can never get because it exceeds an ancestor's limit. Quotas that exceed a limit
-// only in total are often intentional, so they are not reported.
+// checkQuota reports a quota that the queue can never get because it exceeds an ancestor's limit.
 func (f *finder) checkQuota(q *snapshot.Queue) {
 	quota := q.Quota.MilliGPU
 	if quota == snapshot.Unlimited || q.Invalid != "" {
@@ -71,6 +71,29 @@ func (f *finder) checkQuota(q *snapshot.Queue) {
 				Command: editQueue(q.Name),
 			})
 			return
+		}
+	}
+}
+
+// checkSumsOfQuotas reports each queue whose limit is below the sum of its children's quotas. This can be intentional and need not keep
+// any workload waiting, so it is only a warning. A child whose quota alone is too large is left to checkQuota.
+func (f *finder) checkSumsOfQuotas() {
+	sums := map[*snapshot.Queue]int64{}
+	for _, q := range f.Snapshot.Queues {
+		parent, quota := f.Snapshot.Queue(q.Parent), q.Quota.MilliGPU
+		if parent != nil && q.Invalid == "" && quota != snapshot.Unlimited && quota <= parent.Limit.MilliGPU {
+			sums[parent] += quota
+		}
+	}
+	for parent, sum := range sums {
+		if limit := parent.Limit.MilliGPU; limit != snapshot.Unlimited && sum > limit {
+			f.add(queueMistake+"children/"+parent.Name, finding{
+				Class: Wastes,
+				Cause: message.Format("The children of %s cannot all get their quota at once", message.Queue(parent.Name)),
+				Help: message.Format("Lower their quotas, or raise the limit of %s from %s to %s",
+					message.Queue(parent.Name), snapshot.FormatGPUs(limit), snapshot.FormatGPUs(sum)).Optional(),
+				Command: editQueue(parent.Name),
+			})
 		}
 	}
 }

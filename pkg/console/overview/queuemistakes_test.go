@@ -41,3 +41,18 @@ func TestQueueMistakes(t *testing.T) {
 		})
 	}
 }
+
+func TestQuotasOfChildrenExceedTheLimit(t *testing.T) {
+	for limit, want := range map[int64]int{200_000: 1, 300_000: 0} {
+		s := incidents.Named("queue-at-limit").Snapshot
+		for _, name := range []string{"speech", "vision"} {
+			q := s.Queue(name)
+			q.Parent, q.Quota.MilliGPU, q.Limit.MilliGPU = "research", 120_000, snapshot.Unlimited
+		}
+		s.Queue("research").Limit.MilliGPU = limit
+		problems := overview.Of(incidents.Decide(s)).Problems
+		if len(problems) != want || want > 0 && !strings.Contains(problems[0].Help.String(), "limit of queue research from 200 GPUs") {
+			t.Errorf("with a limit of %d, got %+v", limit, problems)
+		}
+	}
+}
