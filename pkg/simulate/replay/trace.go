@@ -234,14 +234,18 @@ func (t *trace) parseJob(row *table) (j Job, err error) {
 		}
 		return d
 	}
+	gpus, duration := count("gpus", 0), t.times.duration
+	if gpus == 0 { // The submission time is still checked, so that a line that is not a job at all is noticed.
+		duration = t.times.unusedDuration
+	}
 	j = Job{
 		Queue:              cmp.Or(row.cell("queue"), row.cell("vc")),
-		GPUs:               count("gpus", 0),
+		GPUs:               gpus,
 		Submit:             read("submit_s", t.times.submission),
-		Duration:           read("duration_s", t.times.duration),
-		Expected:           read("expected_s", t.times.duration),
-		CheckpointTime:     read("checkpoint_s", t.times.duration),
-		CheckpointInterval: read("checkpoint_interval_s", t.times.duration),
+		Duration:           read("duration_s", duration),
+		Expected:           read("expected_s", duration),
+		CheckpointTime:     read("checkpoint_s", duration),
+		CheckpointInterval: read("checkpoint_interval_s", duration),
 	}
 	j.GPUsPerPod = count("gpus_per_pod", min(1, j.GPUs))
 	if err == nil && j.GPUs%j.podSize() != 0 {

@@ -47,6 +47,7 @@ func TestReadTraceAsSaved(t *testing.T) {
 		"dates with zones":    submittedAt("2026-01-31T00:00:00Z", "2026-01-31T01:00:05+01:00", "2026-01-30 19:00:09 -0500 EST"),
 		"dates in UTC":        submittedAt("2026-01-31 00:00", "2026-01-31 00:00:05 UTC", "2026-01-31 00:00:09.123456+00"),
 		"jobs without GPUs":   cleanTrace + "d,1,60,0,nlp\ne,1,60,,nlp\nTotal,,900,7\n",
+		"left out anyway":     cleanTrace + "d,1,,0\ne,1,Unknown,\nf,1,60,N/A\ng,1,1.400,NaN\nh,1\n",
 		"empty expected_s":    with("queue", "queue,expected_s"),
 		"empty queue with vc": with("queue", "vc,queue"),
 	} {
@@ -76,7 +77,8 @@ func TestReadTraceErrors(t *testing.T) {
 		{cleanTrace + "d,0,1.000,1", `line 5: duration_s: "1.000" may have a fraction or a thousands separator`},
 		{cleanTrace + `d,0.5,"1,400",1`, `line 5: duration_s: "1,400" may have a fraction or a thousands separator`},
 		{cleanTrace + "d,0,1,200,1,nlp", "line 5: has 6 cells, and the header 5"},
-		{cleanTrace + "d,0", "line 5: duration_s: must be seconds"},
+		{cleanTrace + "d,0,,1", "line 5: duration_s: must be seconds"},
+		{cleanTrace + "d;0;60;1", "line 5: submit_s: must be the seconds since"},
 		{cleanTrace + "\"d,0,1,1\ne,0,1,1\n", `line 5: extraneous or missing "`},
 		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,8,0", "line 2: gpus_per_pod: must be an integer from 1"},
 		{"job,submit_s,duration_s,gpus,gpus_per_pod\na,0,1,2,8", "line 2: gpus_per_pod: must divide gpus"},

@@ -4,6 +4,7 @@ import (
 	"encoding/csv"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -112,10 +113,15 @@ func (t *table) next() error {
 	}
 }
 
-// cell returns a cell of the current row, or "" if the table or the row lacks the column.
+// noValue matches what exports write instead of an empty cell.
+var noValue = regexp.MustCompile(`(?i)^(#?n/?a|nan|null|none)$`)
+
+// cell returns a cell of the current row, or "" if the table or the row lacks the column. A word such as N/A counts as empty only for
+// the GPUs, because it could be the name of a job or a queue.
 func (t *table) cell(column string) string {
-	if k := slices.Index(t.header, column); k >= 0 && k < len(t.row) {
-		return t.row[k]
+	k := slices.Index(t.header, column)
+	if k < 0 || k >= len(t.row) || column == "gpus" && noValue.MatchString(t.row[k]) {
+		return ""
 	}
-	return ""
+	return t.row[k]
 }

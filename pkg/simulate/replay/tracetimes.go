@@ -96,6 +96,14 @@ func (r *timeReader) duration(cell string) (time.Duration, error) {
 	return wholeSeconds(seconds), nil
 }
 
+// unusedDuration accepts anything as the duration of a job that is left out. The cell can still show which decimal mark the trace uses.
+func (r *timeReader) unusedDuration(cell string) (time.Duration, error) {
+	if !maybeThousands.MatchString(cell) {
+		r.number(cell)
+	}
+	return 0, nil
+}
+
 // submission reads a submission time, which is either an offset from the start of the trace, a date or a Unix time. Dates and
 // Unix times are returned as the time since 1970.
 func (r *timeReader) submission(cell string) (time.Duration, error) {
