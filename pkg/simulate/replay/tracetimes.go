@@ -28,8 +28,8 @@ var (
 	decimalNumber = regexp.MustCompile(`^(\d+|\d*([.,])\d+)([eE][+-]?\d\d?)?$`)
 	// maybeThousands matches numbers such as 1,400 and 1.400, whose value depends on the country.
 	maybeThousands = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
-	// clockDuration matches durations as Slurm and spreadsheets write them, such as 1:30:00 and 2-12:00:00.
-	clockDuration = regexp.MustCompile(`^(?:(\d+)-)?(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$`)
+	// clockDuration matches durations as spreadsheets, Slurm and pandas write them: 1:30:00, 2-12:00:00 and 2 days 12:00:00.
+	clockDuration = regexp.MustCompile(`^(?:(\d+)(?:-| days?,? ))?(\d+):([0-5]\d):([0-5]\d(?:\.\d+)?)$`)
 )
 
 // dateLayouts all begin with the year, because 01/02/2026 has two meanings. A date without a zone is read as UTC.
@@ -115,15 +115,26 @@ func (r *timeReader) submission(cell string) (time.Duration, error) {
 	seconds, ok := r.number(cell)
 	if !ok {
 		seconds, ok = parseDate(cell)
-	} else if seconds >= minUnixMillis {
-		seconds /= 1000
+	} else {
+		seconds = inUnixSeconds(seconds)
 	}
 	if !ok || seconds <= maxSeconds || seconds > maxUnixSeconds {
 		return 0, fmt.Errorf("must be the seconds since the start of the trace, or a time after 2004, either as Unix time in "+
-			"seconds or milliseconds, or like 2026-01-31 14:30:00; got %.60q", cell)
+			"seconds, milliseconds, microseconds or nanoseconds, or like 2026-01-31 14:30:00; got %.60q", cell)
 	}
 	r.firstDate = cmp.Or(r.firstDate, r.line)
 	return wholeSeconds(seconds), nil
+}
+
+// inUnixSeconds converts a Unix time in milliseconds, microseconds or nanoseconds to seconds. The size of the number shows its unit,
+// because all times that a trace may have are within a factor of eight.
+func inUnixSeconds(value float64) float64 {
+	for range 3 {
+		if value >= minUnixMillis {
+			value /= 1000
+		}
+	}
+	return value
 }
 
 // noteCompactDate records whether a submission time could be a date without separators, with or without the hour. Dates that also
