@@ -109,6 +109,12 @@ var keysByStem = func() map[string][]string {
 
 var knownStems = slices.Sorted(maps.Keys(keysByStem))
 
+// scalingFields has the fields of the scaling annotation by their stem. The monthly budget has an annotation of its own, so users expect
+// that these limits have one too.
+var scalingFields = map[string]string{
+	"maxgpus": "maxGPUs", "maxhourlycost": "maxHourlyCost", "maxnewnodesperhour": "maxNewNodesPerHour", "maxnodes": "maxNodes",
+}
+
 var withoutSeparators = strings.NewReplacer("-", "", "_", "")
 
 // stem reduces a key to the words that users remember. For example, priorityClass and ray.io/priority-class-name have the same stem.

@@ -43,7 +43,7 @@ func Workload(o runtime.Object, classes PriorityClasses) (warnings []string) {
 	all := metadataIn(fields)
 	for _, m := range all {
 		warnings = slices.Concat(warnings, m.checkKeys(false), m.checkValues(), m.checkPriorityClass(classes), m.checkForeignLabels(all),
-			m.checkKeysWithoutDomain(all))
+			m.checkKeysWithoutDomain(all, false))
 	}
 	for _, name := range podClassesIn(fields) {
 		warnings = append(warnings, checkPodClass(name, classes)...)
@@ -111,6 +111,9 @@ func whyIgnored(name string, isLabel, onQueue bool) string {
 	case known:
 		return ""
 	}
+	if field := scalingFields[stem(name)]; field != "" && (OwnDomain.MatchString(name) || onQueue && !strings.Contains(name, "/")) {
+		return "set " + field + " in the annotation " + v1alpha1.ScalingAnnotation + " of a Queue"
+	}
 	switch near := spelling.Nearest(name, knownKeys); {
 	case near == "" && !OwnDomain.MatchString(name), slices.Contains(FormerKeys(), name):
 		return ""
@@ -125,17 +128,17 @@ func whyIgnored(name string, isLabel, onQueue bool) string {
 
 // checkKeysWithoutDomain finds keys such as queue or priorityClass, which are what a user would guess. Other programs may use
 // such a key too, so it has to match exactly, and it is accepted if the workload also has capmgr's key.
-func (m metadata) checkKeysWithoutDomain(workload []metadata) (warnings []string) {
+func (m metadata) checkKeysWithoutDomain(workload []metadata, onQueue bool) (warnings []string) {
 	isSet := func(key string) bool {
 		return slices.ContainsFunc(workload, func(other metadata) bool { return other.labels[key]+other.annotations[key] != "" })
 	}
 	for what, values := range map[string]map[string]string{"label": m.labels, "annotation": m.annotations} {
 		for name := range values {
 			meant, isLabel := keysByStem[stem(name)], what == "label"
-			if strings.Contains(name, "/") || len(meant) == 0 || slices.ContainsFunc(meant, isSet) || whyIgnored(name, isLabel, false) != "" {
+			if strings.Contains(name, "/") || len(meant) == 0 || slices.ContainsFunc(meant, isSet) || whyIgnored(name, isLabel, onQueue) != "" {
 				continue
 			}
-			if key := Keys[meant[0]]; key.IsLabel == isLabel && !key.OnQueue {
+			if key := Keys[meant[0]]; key.IsLabel == isLabel && key.OnQueue == onQueue {
 				warnings = append(warnings, "capmgr ignores the "+what+" "+name+": did you mean "+meant[0]+"?")
 			}
 		}

@@ -158,3 +158,23 @@ func TestCheckQuota(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueKeys(t *testing.T) {
+	for keys, want := range map[string]string{
+		"max-monthly-cost":          "did you mean capmgr.io/max-monthly-cost?",
+		"idlePolicy":                "did you mean capmgr.io/idle-policy?",
+		"capmgr.io/max-hourly-cost": "set maxHourlyCost in the annotation capmgr.io/scaling of a Queue",
+		"maxGPUs":                   "set maxGPUs in the annotation capmgr.io/scaling of a Queue",
+		"max-monthly-cost capmgr.io/max-monthly-cost": "",
+		"example.com/max-hourly-cost zones owner":     "",
+	} {
+		q := &queuev2.Queue{}
+		q.Annotations = map[string]string{}
+		for key := range strings.FieldsSeq(keys) {
+			q.Annotations[key] = "500"
+		}
+		if got := QueueKeys(q); want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasSuffix(got[0], want)) {
+			t.Errorf("%s: got %q, want %q", keys, got, want)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package lint
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -11,7 +12,12 @@ import (
 )
 
 // QueueKeys returns warnings about the labels and annotations of a Queue that capmgr ignores.
-func QueueKeys(q *queuev2.Queue) []string { return metadata{q.Labels, q.Annotations}.checkKeys(true) }
+func QueueKeys(q *queuev2.Queue) []string {
+	m := metadata{q.Labels, q.Annotations}
+	guessed := m.checkKeysWithoutDomain([]metadata{m}, true)
+	slices.Sort(guessed)
+	return append(m.checkKeys(true), guessed...)
+}
 
 // QuoteIfInvalid puts quotes around a name that no object can have. Fields such as spec.parentQueue accept any text,
 // which could otherwise pass for a part of the message or change how it is displayed.
