@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -52,7 +53,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	for _, i := range g.Instances {
 		state, why := memberState(s, i)
 		count[state]++
-		t.AppendRow(table.Row{i.ID, i.Node, state + why, s.Now.Sub(i.Launched).Round(time.Second), holder(s, i)})
+		t.AppendRow(table.Row{i.ID, i.Node, state + why, overview.Duration(s.Now.Sub(i.Launched)), holder(s, i)})
 	}
 	line("Nodes", "%d ready, %d upcoming, %d terminating; minimum %d, maximum %d",
 		count[ready], count[upcoming], count[terminating], g.Min, g.Max)

@@ -232,3 +232,8 @@ func TestExplainNamesTheBudgetThatThePageSuggests(t *testing.T) {
 func TestExampleHeadline(t *testing.T) {
 	startExample(t).shows("/ui/", "benchmark has finished but still holds 2 GPUs (since ", "1 other problem is temporary")
 }
+
+func TestOldNodesHaveTheirAgeInDays(t *testing.T) {
+	startPlayground(t, playgroundOptions{}).pass(100 * time.Hour)
+	prints(t, "explain --playground nodegroup/g5-xlarge", " 4 days ")
+}
