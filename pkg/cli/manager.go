@@ -259,7 +259,11 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(io.LimitReader(response.Body, 1<<10))
-		return fmt.Errorf("capmgr answered: %s", cmp.Or(strings.TrimSpace(string(text)), response.Status))
+		answer := cmp.Or(strings.TrimSpace(string(text)), response.Status)
+		if mistake, is := strings.CutPrefix(answer, "invalid request: "); is {
+			return errors.New(mistake) // The user has to correct it, and need not know that the manager has found it.
+		}
+		return fmt.Errorf("the manager answered: %s", answer)
 	}
 	if err := json.NewDecoder(input.Limit(response.Body, maxAnswerSize)).Decode(result); err != nil {
 		return fmt.Errorf("read the answer of capmgr: %w", err)

@@ -127,3 +127,10 @@ func TestSimulationOfOneJobUsesTheSingular(t *testing.T) {
 		mentions(t, want, 0, simulationWith(t, "", "")...)
 	}
 }
+
+func TestManagerRefusesARequestInPlainWords(t *testing.T) {
+	startPlayground(t, playgroundOptions{}).pass(time.Hour)
+	if got := prints(t, "usage --playground --since yesterday"); !strings.HasPrefix(got, "--since must be a duration") {
+		t.Errorf("got %q", got)
+	}
+}
