@@ -167,8 +167,9 @@ func TestPlaygroundSurvivesInvalidFiles(t *testing.T) {
 		"kind: [":                           "workloads.yaml",
 		small + "---\n" + small:             "job/a is there twice",
 		job("a", "research", "1000000", ""): "at most 10000 pods",
-		"apiVersion: ray.io/v1\nkind: RayJob\nmetadata: {name: a}": "rayClusterSpec",
-		strings.Repeat("#", maxPlaygroundFiles):                    "more than 16 MiB",
+		"apiVersion: ray.io/v1\nkind: RayJob\nmetadata: {name: a}":    "rayClusterSpec",
+		"apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {}": "workloads.yaml: a Queue lacks metadata.name",
+		strings.Repeat("#", maxPlaygroundFiles):                       "more than 16 MiB",
 	} {
 		p.write("workloads.yaml", text)
 		prints(t, "status --playground", "not applied", want)

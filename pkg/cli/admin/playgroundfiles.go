@@ -196,6 +196,10 @@ func playgroundObjects(text string) (objects []runtime.Object, leftOut []string,
 	var simulated []*unstructured.Unstructured
 	for _, u := range all {
 		switch {
+		case u.GetKind() != "Node" && u.GetKind() != "Queue" && !manifest.CanSimulate(u):
+			leftOut = append(leftOut, manifest.NameOf(u))
+		case u.GetName()+u.GetGenerateName() == "": // This is checked here, because only the file can tell the user where to look.
+			return nil, nil, fmt.Errorf("a %s lacks metadata.name", u.GetKind())
 		case u.GetKind() == "Node": // Unlike the other kinds, a Node needs its status.
 			n := &corev1.Node{}
 			err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, n, true)
@@ -203,10 +207,8 @@ func playgroundObjects(text string) (objects []runtime.Object, leftOut []string,
 				return nil, nil, fmt.Errorf("%s: %w", manifest.NameOf(u), err)
 			}
 			objects = append(objects, n)
-		case u.GetKind() == "Queue" || manifest.CanSimulate(u):
-			simulated = append(simulated, u)
 		default:
-			leftOut = append(leftOut, manifest.NameOf(u))
+			simulated = append(simulated, u)
 		}
 	}
 	typed, err := manifest.Typed(simulated, manager.Scheme())
