@@ -60,11 +60,11 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 
 // VacatedNodes is like EmptyNodes, but returns the nodes that will only be empty once the pods for which isLeaving is true have gone.
 func (m *Market) VacatedNodes(inUse func(name string) bool, isLeaving func(*snapshot.Pod) bool) (nodes []EmptyNode) {
-	s := m.Snapshot
+	s, drained := m.Snapshot, m.Nodes.DrainedByName()
 	stays := func(p *snapshot.Pod) bool { return !isLeaving(p) && (!p.BelongsToNode || p.BlocksNodeRemoval != "") }
 	for _, g := range s.NodeGroups {
 		for _, i := range g.Instances {
-			n := m.Nodes.ByName[i.Node]
+			n := drained[i.Node]
 			if n == nil || !n.IdleSince.IsZero() || slices.ContainsFunc(n.Pods, stays) || inUse(i.Node) || !m.MayGiveWay(n.Node) {
 				continue
 			}

@@ -242,6 +242,15 @@ func (m *Model) notableIndex(n *snapshot.Node) (at int, found bool) {
 // but their anti-affinity may exclude other nodes.
 func (m *Model) HasTerminatingPods() bool { return m.Drained.Len() > 0 || m.isUnusableDrained }
 
+// DrainedByName returns the usable nodes that have terminating or evicted pods.
+func (m *Model) DrainedByName() map[string]*Node {
+	nodes := make(map[string]*Node, m.Drained.Len())
+	for r := range m.Drained.From(0) {
+		nodes[r.node.Name] = r.node
+	}
+	return nodes
+}
+
 func (m *Model) remove(n *snapshot.Node) {
 	if node := m.ByName[n.Name]; node != nil {
 		node.bucket.remove(node)
