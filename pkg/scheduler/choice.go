@@ -47,7 +47,7 @@ func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
 	node := d.largestNode(d.nodes.Changes[changes:], cluster.Free)
 	d.journal.Rollback(checkpoint)
 	why, _ := d.trialPurchase(item.Gang).Add(item.Pods) // The real purchase has already reported any error.
-	if d.journal.Rollback(checkpoint); why == nil || !why.WaitsForRoom() {
+	if d.journal.Rollback(checkpoint); why == nil || !why.WaitsForRoom() || gainsLittle(why.Limit, item) {
 		return d.evict(item)
 	}
 	exchange := d.evictForRoom(why.Limit)
@@ -57,6 +57,17 @@ func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
 	}
 	prices := prices{d.worthOn(cmp.Or(node, why.Limit.Group.Template)), why.Limit.Group.ExpectedBootTime}
 	return d.choose(item, prices, evicting.Victims, exchange, exchanging.Victims)
+}
+
+// largeGroup is the size of a node group above which the search for an exchange takes a noticeable part of a decision.
+const largeGroup = 100
+
+// gainsLittle reports whether an exchange is not worth comparing with an eviction. The search tries to empty every node of the group. If
+// the limit only lets it replace a node with an equal one, it can at best find slightly better victims, and a large group has given the
+// eviction many to choose from already.
+func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
+	return l.Kind == scaling.MaxNodesOfGroup && l.ProviderLimit == "" && len(l.Group.Instances) > largeGroup &&
+		len(l.Group.Zones) == 0 && item.Gang.Topology == nil
 }
 
 func stopsWork(v *preempt.Victim) bool { return v.Whole && v.Gang.End == nil }

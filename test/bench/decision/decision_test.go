@@ -20,9 +20,11 @@ func TestTopologies(t *testing.T) {
 	}
 }
 
-// TestEvents checks that the cluster is full: pods start only on the GPUs that an event adds.
+// TestEvents checks that the cluster is full: pods start only on the GPUs that an event adds. It also checks that no event makes the
+// decision search all nodes.
 func TestEvents(t *testing.T) {
-	f, err := NewFull(250, false)
+	const nodes = 250
+	f, err := NewFull(nodes, false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,6 +33,9 @@ func TestEvents(t *testing.T) {
 	for _, e := range Events {
 		if _, got := f.After(e, 0); got != want[e.Name] {
 			t.Errorf("%s: got %+v, want %+v", e.Name, got, want[e.Name])
+		}
+		if f.evaluated >= nodes {
+			t.Errorf("%s: the decision evaluated %d nodes and victims in a cluster of %d nodes", e.Name, f.evaluated, nodes)
 		}
 	}
 }

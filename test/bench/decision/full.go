@@ -25,6 +25,8 @@ type Full struct {
 	objects  map[string]metav1.Object
 	now      time.Time
 	steps    []plan.Step // These are the steps of the last plan.
+	// evaluated is the work that the last decision has counted. Unlike its time, that is the same on every machine.
+	evaluated int64
 }
 
 // Event changes a Full cluster. It can happen in as many rounds as the cluster has nodes.
@@ -123,7 +125,7 @@ func (f *Full) After(e Event, round int) (time.Duration, Work) {
 		f.cache.Advance(f.now)
 		p = f.decide(f.cache.Snapshot())
 	})
-	f.steps = p.Steps
+	f.steps, f.evaluated = p.Steps, p.Evaluated
 	for _, step := range p.Steps {
 		if b, ok := step.(plan.Bind); ok {
 			for _, a := range b.Assignments {
