@@ -144,7 +144,7 @@ func (d *decision) checkRestarts() {
 				continue
 			}
 			q := question{pods: g.missing(), staying: without(d.running, v.pods), evicted: v.pods}
-			q.allows = func(p *pod, n *node) bool {
+			q.allows = func(_ *pod, n *node) bool {
 				return slices.ContainsFunc(v.pods, func(o *pod) bool { return o.node == n })
 			}
 			if p, ok := d.place(q); ok {
