@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -24,7 +25,7 @@ func (d *decision) evictForCheckpoints() {
 				d.requeueAt(at)
 				continue
 			}
-			if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
+			if victim := d.preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }); victim != nil {
 				reason := explain.ToSaveWork(g, n)
 				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}

@@ -238,15 +238,16 @@ func (d *decision) evictInterrupted() {
 
 func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
+	isUnheld := func(group string) bool { return slices.Contains(n.UnheldGPUs, group) }
+	hasToLeave := func(p *snapshot.Pod) bool {
+		return p.Node == n.Name && (n.Interruption != "" || slices.ContainsFunc(p.Sharing.Groups, isUnheld))
+	}
 	for _, p := range n.Pods {
 		g := d.gangs[p.Gang]
-		isUnheld := slices.ContainsFunc(p.Sharing.Groups, func(group string) bool {
-			return slices.Contains(n.UnheldGPUs, group)
-		})
-		if g == nil || p.Terminating || d.victims.IsEvicted(p) || n.Interruption == "" && !isUnheld {
+		if g == nil || p.Terminating || d.victims.IsEvicted(p) || !hasToLeave(p) {
 			continue
 		}
-		if victim := d.preemption.EvictOn(n.Name, g); victim != nil {
+		if victim := d.preemption.EvictChosen(g, hasToLeave); victim != nil {
 			d.evictions = append(d.evictions, facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,

@@ -264,3 +264,20 @@ func TestSharedGPUStatus(t *testing.T) {
 		}
 	}
 }
+
+func TestPodsOnOtherGPUsOfTheNodeStay(t *testing.T) {
+	c := newTestCluster(t)
+	c.addQueue("q", "", unlimited, unlimited)
+	c.addNodes(1, 2)
+	g, n := c.addGang("a", "q", 50, 1, 2), c.Nodes[0]
+	for k, gpu := range []string{"x", "y"} {
+		p := g.Members[k]
+		p.Sharing.Count, p.Request.MilliGPU, p.Sharing.Groups = 1, 500, []string{gpu}
+		p.Node, p.Started, n.Pods = n.Name, noon, append(n.Pods, p)
+	}
+	n.UnheldGPUs = []string{"y"}
+	evictions := stepsOf[plan.Evict](c.decide())
+	if len(evictions) != 1 || len(evictions[0].Pods) != 1 || evictions[0].Pods[0].UID != g.Members[1].UID {
+		t.Errorf("got evictions %v, want one of %s", evictions, g.Members[1].Name)
+	}
+}

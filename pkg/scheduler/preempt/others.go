@@ -59,9 +59,9 @@ func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 	return victims
 }
 
-// EvictOn evicts the running pods of a gang on one node. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
-func (c Cluster) EvictOn(node string, g *gang.Info) *Victim {
-	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return p.Node != node || c.Victims.IsEvicted(p) })
+// EvictChosen evicts the chosen ones among the running pods of a gang. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
+func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *Victim {
+	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !isChosen(p) || c.Victims.IsEvicted(p) })
 	if c.Victims.blocked(pods) {
 		return nil
 	}
