@@ -31,6 +31,10 @@ type group struct {
 	throttledUntil     time.Time // Launches are throttled until this time.
 	min                int       // minimum size in the configuration
 	lastLost           time.Time // when an instance was last lost
+
+	// phantoms has the instances that were lost before their node registered, and whose NodeClaim still exists. Karpenter does not notice
+	// such a loss, so the manager takes them for booting.
+	phantoms []*instance
 }
 
 // instance is a machine of a node group.

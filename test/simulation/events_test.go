@@ -203,6 +203,9 @@ func (h *eventSource) loseInstance() {
 	g := h.group()
 	if i, ok := pickOne(h.base, g.instances); ok && i.terminates.IsZero() {
 		i.terminates, g.lastLost = time.Now().Add(time.Second), time.Now()
+		if h.w.nodeClaims != nil && i.node == "" {
+			g.phantoms = append(g.phantoms, i)
+		}
 		h.w.logLocked("lost %s", i.id)
 	}
 }

@@ -177,7 +177,10 @@ func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
 // against its quota, because they will run by the time that a gang which buys nodes now evicts anything.
 func (w *world) awaitedBy(queue string) (milliGPU int64) {
 	for _, g := range w.gangs() {
-		if g.queue == queue && g.boundPods == 0 && w.pendingGPUs(g) > 0 {
+		if g.queue != queue || g.boundPods > 0 {
+			continue
+		}
+		if reserved, _ := w.pendingCapacity(g); reserved > 0 {
 			milliGPU += g.gpus
 		}
 	}

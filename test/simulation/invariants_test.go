@@ -115,7 +115,7 @@ func (w *world) checkTerminate(g *group, i *instance) {
 		// The node became usable during the call.
 		i.lastUsed.IsZero() && time.Since(latest(i.lastUsedOrReady, i.lastLate)) < watchLag)
 	broken := late || age >= timeout && time.Since(i.lastNotReady) < watchLag // it does not count for the minimum
-	if g.size()-1 < g.min && !broken && time.Since(g.lastLost) > watchLag {
+	if g.size()+len(g.phantoms)-1 < g.min && !broken && time.Since(g.lastLost) > watchLag {
 		w.violation("terminated %s, which leaves %s below its minimum of %d", i.id, g.name, g.min)
 	}
 	switch {

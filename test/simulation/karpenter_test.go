@@ -133,11 +133,15 @@ func (n *nodeClaims) deleted(c *unstructured.Unstructured) {
 	if providerID == "" {
 		w.tokens[r.Token] = &launch{request: r, err: cloud.ErrThrottled}
 	}
+	g := w.groups[r.Group.Name]
+	g.phantoms = slices.DeleteFunc(g.phantoms, func(o *instance) bool { return o == i })
 	if i == nil || !i.terminates.IsZero() {
 		return
 	}
 	if n.returned[c.GetName()] = providerID != ""; providerID != "" {
-		w.checkTerminate(w.groups[r.Group.Name], i)
+		w.checkTerminate(g, i)
+	} else if k := slices.IndexFunc(w.launches, i.launched.Equal); k >= 0 {
+		w.launches = slices.Delete(w.launches, k, k+1) // The manager never learns of this launch, and cannot count it against a limit.
 	}
 	i.terminates = time.Now().Add(20 * time.Second)
 }

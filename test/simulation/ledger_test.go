@@ -3,7 +3,6 @@ package simulation
 import (
 	"context"
 	"maps"
-	"math"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
@@ -50,12 +49,14 @@ func (w *world) chargeSecond() {
 	total := w.bill[len(w.bill)-1]
 	for _, g := range w.groups {
 		total += g.price * float64(g.size()) / 3600
+		w.phantomCost += g.price * float64(len(g.phantoms)) / 3600
 	}
 	w.bill = append(w.bill, total)
 }
 
 // checkLedger compares the stored ledger with the bill. In a short run full of faults, the two differ by a part of what
-// was estimated, and by the time that the manager needed to hear of each termination.
+// was estimated, and by the time that the manager needed to hear of each termination. The ledger also charges
+// for phantoms.
 func (w *world) checkLedger(ctx context.Context) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -75,7 +76,7 @@ func (w *world) checkLedger(ctx context.Context) {
 	billAt := func(t time.Time) float64 { return w.bill[min(int(t.Sub(epoch).Seconds()), len(w.bill)-1)] }
 	got, want := float64(total.Total().Cost)/1e6, billAt(l.AsOf)-billAt(l.Since)
 	w.logLocked("the ledger has $%.3f, of which %s are estimated, and the bill has $%.3f", got, total.Estimated.Cost, want)
-	if math.Abs(got-want) > tolerance {
+	if got < want-tolerance || got > want+w.phantomCost+tolerance {
 		w.violation("the ledger differs from the bill by $%.3f, want at most $%.3f", got-want, tolerance)
 	}
 }

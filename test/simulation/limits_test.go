@@ -32,12 +32,14 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	if g == nil {
 		return // deleted during the call
 	}
-	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas. A head
-	// whose place was taken may still need a node without GPUs.
+	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas. A head whose place was taken may
+	// still need a node without GPUs, or any one node if the workers leave it no CPU.
 	buysGPUs := slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
 		return w.groups[n.NodeGroup].shape.GPUs > 0
 	})
-	if before := w.pendingGPUs(g); buysGPUs && g.gpus > 0 && before >= g.desired {
+	before, milliCPU := w.pendingCapacity(g)
+	isForHead := r.Spec.TotalNodes() == 1 && milliCPU < w.unboundMilliCPU(g)
+	if buysGPUs && !isForHead && g.gpus > 0 && before >= g.desired {
 		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
 			r.Name, g.name, before, g.desired)
 	}
@@ -208,8 +210,18 @@ func (w *world) checkLaunch(g *group, got int) {
 	}
 }
 
-// pendingGPUs returns the GPUs, in thousandths, that open CapacityRequests reserve for a gang.
-func (w *world) pendingGPUs(of *gang) (milliGPU int64) {
+// unboundMilliCPU returns the CPUs, in thousandths, that the pending pods of a gang request.
+func (w *world) unboundMilliCPU(of *gang) (milliCPU int64) {
+	for _, p := range w.pods.list() {
+		if gangNameOf(p) == of.name && p.Spec.NodeName == "" && p.DeletionTimestamp == nil {
+			milliCPU += fit.Requests(p).MilliCPU
+		}
+	}
+	return milliCPU
+}
+
+// pendingCapacity returns the GPUs and CPUs, in thousandths, that open CapacityRequests reserve for a gang.
+func (w *world) pendingCapacity(of *gang) (milliGPU, milliCPU int64) {
 	for _, r := range w.requests.list() {
 		if r.Spec.Gang.UID != of.uid || !isOpen(r) {
 			continue
@@ -218,6 +230,7 @@ func (w *world) pendingGPUs(of *gang) (milliGPU int64) {
 			g := w.groups[n.NodeGroup]
 			if w.tokens[n.ClientToken] == nil {
 				milliGPU += int64(n.Count) * g.shape.GPUs * 1000 // not launched yet
+				milliCPU += int64(n.Count) * g.shape.MilliCPU
 			}
 			for _, i := range g.instances {
 				if i.token != n.ClientToken || !i.terminates.IsZero() {
@@ -225,10 +238,10 @@ func (w *world) pendingGPUs(of *gang) (milliGPU int64) {
 				}
 				if !slices.ContainsFunc(w.podsOn(i.node),
 					func(p *corev1.Pod) bool { return gangNameOf(p) != of.name }) {
-					milliGPU += g.shape.GPUs * 1000
+					milliGPU, milliCPU = milliGPU+g.shape.GPUs*1000, milliCPU+g.shape.MilliCPU
 				}
 			}
 		}
 	}
-	return milliGPU
+	return milliGPU, milliCPU
 }

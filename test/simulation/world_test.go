@@ -42,6 +42,7 @@ type world struct {
 	stateConfigMap *corev1.ConfigMap // saved state of the manager
 	ledger         ledger.MemoryStore
 	bill           []float64 // This has the dollars that the cloud has charged until each second.
+	phantomCost    float64   // This is what the phantoms of all groups would have cost.
 	groups         map[string]*group
 	nodeClaims     *nodeClaims // nil unless the node groups have the provider karpenter
 	tokens         map[string]*launch
