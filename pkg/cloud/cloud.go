@@ -194,6 +194,8 @@ type Instance struct {
 	// Reservation is the ID of the reservation in which the instance runs, if any.
 	Reservation string `json:",omitempty"`
 
+	// NotLaunched is true if the instance has only been asked for. It counts against limits, but is not billed yet.
+	NotLaunched bool `json:",omitempty"`
 	// OutdatedAt is the time from which the instance should be replaced, as soon as it runs no work. Zero means never.
 	OutdatedAt time.Time `json:",omitzero"`
 }

@@ -182,6 +182,19 @@ func TestInstancesCountFromTheirLaunch(t *testing.T) {
 	expect(t, c.Ledger(), map[string]hours{"": {Booting: 1}})
 }
 
+func TestInstancesThatAreOnlyAskedForAreFree(t *testing.T) {
+	c := newCluster(t)
+	c.pass(time.Minute)
+	c.launch("claim")
+	c.group.Instance("claim").NotLaunched = true
+	c.time = c.time.Add(time.Minute)
+	c.pass(time.Hour)
+	c.group.Instances = nil // The instance is listed under its own ID from now on.
+	c.launch("n")
+	c.pass(15 * time.Minute)
+	expect(t, c.Ledger(), map[string]hours{"": {Booting: 1}})
+}
+
 func TestGapIsEstimated(t *testing.T) {
 	c := newCluster(t)
 	c.addNode("stays")

@@ -151,7 +151,7 @@ func (f *fleet) takeNotes() map[string]note {
 		for k := range g.Instances {
 			i := &g.Instances[k]
 			isOrdinary := i.Node != "" && !i.IsGoing() && requests[i.ID] == nil && f.keptFor[i.Node] == ""
-			if isOrdinary && !isOutdated || isOutdated && i.Node != "" && f.snapshot.Node(i.Node) == nil {
+			if i.NotLaunched || isOrdinary && !isOutdated || isOutdated && i.Node != "" && f.snapshot.Node(i.Node) == nil {
 				continue
 			}
 			notes[machineName(i)] = f.noteOf(g, i, requests[i.ID])

@@ -109,7 +109,7 @@ func (l *launches) forEachNew(f *fleet, do func(*snapshot.NodeGroup, *snapshot.I
 	maps.DeleteFunc(l.seen, func(_ string, launched time.Time) bool { return launched.Before(l.after.Add(-maxListingDelay)) })
 	for _, g := range f.groups {
 		for k := range g.Instances {
-			if i := &g.Instances[k]; !i.Launched.Before(l.after) && l.seen[i.ID].IsZero() {
+			if i := &g.Instances[k]; !i.NotLaunched && !i.Launched.Before(l.after) && l.seen[i.ID].IsZero() {
 				l.seen[i.ID] = i.Launched
 				do(g, i)
 			}

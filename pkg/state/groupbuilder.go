@@ -116,6 +116,8 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 			Launched: i.Launched,
 			OrphanOf: b.orphanedRequest(i),
 			Queue:    buyers[i.CapacityRequest],
+
+			NotLaunched: i.NotLaunched,
 		})
 	}
 	if !g.HidesInstances {

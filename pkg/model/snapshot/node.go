@@ -274,6 +274,8 @@ type Instance struct {
 	Queue string
 	// Reserved is true if the instance runs in a CapacityReservation, which is billed even without it.
 	Reserved bool
+	// NotLaunched is true if the instance has only been asked for. It counts against limits, but is not billed yet.
+	NotLaunched bool
 }
 
 // IsGoing reports whether the instance is being terminated or is about to be.
