@@ -95,8 +95,10 @@ func (w *world) checkEvict(p *corev1.Pod) {
 
 // checkTerminate checks that a terminated instance is unused, not reserved, and idle or broken for long enough.
 func (w *world) checkTerminate(g *group, i *instance) {
-	if pods := w.podsOn(i.node); len(pods) > 0 && !terminated(pods[0]) {
-		w.violation("terminated %s, on which %s runs", i.id, pods[0].Name)
+	for _, p := range w.podsOn(i.node) {
+		if isReleasedHolder := isHolder(p) && p.DeletionTimestamp != nil; !terminated(p) && !isReleasedHolder {
+			w.violation("terminated %s, on which %s runs", i.id, p.Name)
+		}
 	}
 	if since := w.protected[i.node]; !since.IsZero() && time.Since(since) > watchLag {
 		w.violation("terminated %s, which has the do-not-disrupt annotation", i.id)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 func findCondition(r *v1alpha1.CapacityRequest, kind string) *metav1.Condition {
@@ -33,12 +34,12 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		return // deleted during the call
 	}
 	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas. A head whose place was taken may
-	// still need a node without GPUs, or any one node if the workers leave it no CPU.
+	// still need a node without GPUs, or any one node if other pods leave it no CPU.
 	buysGPUs := slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
 		return w.groups[n.NodeGroup].shape.GPUs > 0
 	})
 	before, milliCPU := w.pendingCapacity(g)
-	isForHead := r.Spec.TotalNodes() == 1 && milliCPU < w.unboundMilliCPU(g)
+	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && milliCPU < w.contendingMilliCPU(g)
 	if buysGPUs && !isForHead && g.gpus > 0 && before >= g.desired {
 		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
 			r.Name, g.name, before, g.desired)
@@ -210,11 +211,16 @@ func (w *world) checkLaunch(g *group, got int) {
 	}
 }
 
-// unboundMilliCPU returns the CPUs, in thousandths, that the pending pods of a gang request.
-func (w *world) unboundMilliCPU(of *gang) (milliCPU int64) {
+// contendingMilliCPU returns the CPUs, in thousandths, that pending pods may take on the new nodes of a gang. Besides its own pods, these are
+// the pods without GPUs of other gangs that have bought nodes, because only the GPUs of a new node are kept for its buyer.
+func (w *world) contendingMilliCPU(of *gang) (milliCPU int64) {
 	for _, p := range w.pods.list() {
-		if gangNameOf(p) == of.name && p.Spec.NodeName == "" && p.DeletionTimestamp == nil {
-			milliCPU += fit.Requests(p).MilliCPU
+		request := fit.Requests(p)
+		isRival := request.MilliGPU == 0 && slices.ContainsFunc(w.requests.list(), func(r *v1alpha1.CapacityRequest) bool {
+			return isOpen(r) && r.Spec.Gang.Name == gangNameOf(p)
+		})
+		if (gangNameOf(p) == of.name || isRival) && p.Spec.NodeName == "" && p.DeletionTimestamp == nil {
+			milliCPU += request.MilliCPU
 		}
 	}
 	return milliCPU
