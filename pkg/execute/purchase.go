@@ -3,7 +3,6 @@ package execute
 import (
 	"context"
 	"fmt"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -115,9 +114,6 @@ func (c *requestCreator) confirm(ctx context.Context) error {
 	return nil
 }
 
-// assumedLaunchTime is how long a launch is assumed to take if the manager dies before recording it.
-const assumedLaunchTime = time.Minute
-
 // recordPurchase saves a purchase in the state ConfigMap, so that it still counts against the limit on new nodes per hour after
 // its gang and its request have been deleted.
 func (c *requestCreator) recordPurchase(ctx context.Context, s plan.CreateCapacityRequest) error {
@@ -126,7 +122,7 @@ func (c *requestCreator) recordPurchase(ctx context.Context, s plan.CreateCapaci
 	}
 	purchase := state.PurchaseRecord{
 		Request: s.Gang.Namespace + "/" + s.Request,
-		At:      c.now().Add(assumedLaunchTime),
+		At:      c.now().Add(state.AssumedLaunchTime),
 		Queue:   s.Queue,
 	}
 	if owner := (v1alpha1.GangReference{APIVersion: s.Gang.APIVersion, Kind: s.Gang.Kind}); !owner.KeepsWarm() {

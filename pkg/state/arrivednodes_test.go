@@ -392,7 +392,7 @@ func TestRecentExternalPurchases(t *testing.T) {
 		want   []snapshot.RecentPurchase
 	}{
 		"Open": {nil, []snapshot.RecentPurchase{
-			{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			{At: noon, Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
 		}},
 		"TimedOut": {[]func(*v1alpha1.CapacityRequest){
 			withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonProvisionTimeout, ago(30*time.Second))}, nil},

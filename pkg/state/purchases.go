@@ -160,6 +160,9 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 	return recent
 }
 
+// AssumedLaunchTime is how long a launch is assumed to take if its end is never recorded, because the manager dies or the gang is deleted.
+const AssumedLaunchTime = time.Minute
+
 // launchedAt returns the latest time at which the cloud may have launched the nodes of a request. It adds a second, because the API server
 // stores only whole seconds. While a launch is still open, the result stays within the purchase window, however old the request is.
 func (c *purchaseCache) launchedAt(now time.Time, r *v1alpha1.CapacityRequest) time.Time {
@@ -168,7 +171,7 @@ func (c *purchaseCache) launchedAt(now time.Time, r *v1alpha1.CapacityRequest) t
 			return c.LastTransitionTime.Add(time.Second)
 		}
 	}
-	at := r.CreationTimestamp.Add(time.Second)
+	at := r.CreationTimestamp.Add(AssumedLaunchTime)
 	if earliest := now.Add(time.Second - snapshot.PurchaseWindow); at.Before(earliest) && c.exists(r) {
 		return earliest
 	}

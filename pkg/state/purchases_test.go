@@ -21,7 +21,7 @@ func TestRecentPurchases(t *testing.T) {
 		"launch in progress": {
 			func(c *state.Cache) { c.AssumeRequest(request("x", "g5-a", 3, ago(time.Minute))) },
 			[]snapshot.RecentPurchase{
-				{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+				{At: noon, Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
 			},
 		},
 		"launch in progress for hours": {
@@ -79,7 +79,7 @@ func TestRecentPurchases(t *testing.T) {
 				c.CapacityRequests().OnDelete(r)
 			},
 			[]snapshot.RecentPurchase{
-				{At: ago(59 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+				{At: noon, Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
 			},
 		},
 		"request deleted before a restart": {
