@@ -226,7 +226,8 @@ func (w *world) contendingMilliCPU(of *gang) (milliCPU int64) {
 	return milliCPU
 }
 
-// pendingCapacity returns the GPUs and CPUs, in thousandths, that open CapacityRequests reserve for a gang.
+// pendingCapacity returns the GPUs and CPUs, in thousandths, that open CapacityRequests reserve for a gang. A node from which the gang
+// has been evicted no longer counts.
 func (w *world) pendingCapacity(of *gang) (milliGPU, milliCPU int64) {
 	for _, r := range w.requests.list() {
 		if r.Spec.Gang.UID != of.uid || !isOpen(r) {
@@ -239,7 +240,8 @@ func (w *world) pendingCapacity(of *gang) (milliGPU, milliCPU int64) {
 				milliCPU += int64(n.Count) * g.shape.MilliCPU
 			}
 			for _, i := range g.instances {
-				if i.token != n.ClientToken || !i.terminates.IsZero() {
+				isLost := !i.terminates.IsZero() || !i.lastUsed.IsZero() && time.Since(i.lastNotReady) < watchLag
+				if i.token != n.ClientToken || isLost || !i.lastUsed.IsZero() && of.boundPods == 0 {
 					continue
 				}
 				if !slices.ContainsFunc(w.podsOn(i.node),
