@@ -94,8 +94,8 @@ func (l *launcher) start(ctx context.Context, r *v1alpha1.CapacityRequest, probe
 	})
 }
 
-// LaunchInStages first launches the parts of a request whose client tokens are in probes, and launches the other parts only if that succeeds.
-// It returns an outcome for each part, in the order of the request.
+// LaunchInStages first launches the parts of a request whose client tokens are in probes, and launches the other parts only if that
+// succeeds. It returns an outcome for each part, in the order of the request.
 func LaunchInStages(r *v1alpha1.CapacityRequest, probes []string, launch func([]v1alpha1.NodeRequest) []LaunchOutcome) []LaunchOutcome {
 	parts := r.Spec.Launches()
 	outcomes, failed := make([]LaunchOutcome, len(parts)), false

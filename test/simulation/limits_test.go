@@ -211,8 +211,9 @@ func (w *world) checkLaunch(g *group, got int) {
 	}
 }
 
-// contendingMilliCPU returns the CPUs, in thousandths, that pending pods may take on the new nodes of a gang. Besides its own pods, these are
-// the pods without GPUs of other gangs that have bought nodes, because only the GPUs of a new node are kept for its buyer.
+// contendingMilliCPU returns the CPUs, in thousandths, that pending pods may take on the new nodes of a gang. It counts the gang's own
+// pods. It also counts the pods without GPUs of other gangs that have bought nodes, because only the GPUs of a new node are kept for its
+// buyer.
 func (w *world) contendingMilliCPU(of *gang) (milliCPU int64) {
 	for _, p := range w.pods.list() {
 		request := fit.Requests(p)

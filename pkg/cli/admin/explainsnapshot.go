@@ -95,8 +95,9 @@ func explainSnapshot(
 	return p.Statuses(statuses, requests)
 }
 
-// statusesIn returns the statuses of a workload. If it has none of its own, it returns those of the gangs whose pods it owns. If
-// summarize is true, the pods that are scheduled one by one share a single status, as they do for a live cluster.
+// statusesIn returns the statuses of a workload. Some workloads, such as Deployments, have no status of their own, so the statuses of their
+// pods' gangs are returned instead. If summarize is true, the pods that are scheduled one by one share a single status, as they do for a
+// live cluster.
 func statusesIn(
 	s *snapshot.Snapshot, all []*plan.Status, objects []runtime.Object, workload string, summarize bool,
 ) (statuses []plan.Status) {

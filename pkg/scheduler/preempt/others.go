@@ -59,7 +59,8 @@ func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 	return victims
 }
 
-// EvictChosen evicts the chosen ones among the running pods of a gang. It returns nil if there are none, or if PodDisruptionBudgets forbid it.
+// EvictChosen evicts the running pods of a gang for which isChosen returns true. It returns nil if there are none, or if
+// PodDisruptionBudgets forbid it.
 func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *Victim {
 	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !isChosen(p) || c.Victims.IsEvicted(p) })
 	if c.Victims.blocked(pods) {
