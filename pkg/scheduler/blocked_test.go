@@ -28,6 +28,23 @@ func TestBindBackoff(t *testing.T) {
 	}
 }
 
+// A gang whose last bind failed would lose its bound pods if other work took the place of the missing one during the back-off.
+func TestPartlyBoundGangKeepsItsPlaceDuringBackoff(t *testing.T) {
+	for _, running := range [][]int{nil, {0}} {
+		c := newTestCluster(t)
+		c.addQueue("q", "", unlimited, unlimited)
+		c.addNodes(2, 1)
+		c.addGang("train", "q", 50, 2, 2, running...).StartBackoffUntil = noon.Add(time.Minute)
+		c.addGang("other", "q", 50, 1, 1)
+		if got := c.status("train").Reason; got != plan.BackingOff && got != plan.BindRejected {
+			t.Errorf("with %d bound pods, train is %s, want it to back off", len(running), got)
+		}
+		if got, want := c.status("other").Reason == plan.Running, running == nil; got != want {
+			t.Errorf("with %d bound pods of train, other starts: %t, want %t", len(running), got, want)
+		}
+	}
+}
+
 // TestStartFailure: the status has the words of the component that refused the start.
 func TestStartFailure(t *testing.T) {
 	for action, want := range map[snapshot.StartAction]plan.Reason{

@@ -134,11 +134,13 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		return
 	}
 	for item := range d.itemsOf(g) {
-		if d.blocked(item) != nil {
-			continue
-		}
 		var result facts.Result
-		switch {
+		switch blocked := d.blocked(item); {
+		case blocked != nil:
+			if c == lostMembers {
+				d.keepPlace(item, blocked)
+			}
+			continue
 		case d.queues.Exceeded(g, item.Request, queue.Allocated) != nil:
 		case c == purchased && item.Unit == nil:
 			result = d.try(item, facts.Result{}, d.holdForPurchase)
@@ -172,6 +174,14 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		d.pushNextUnit(d.outcome(g))
 	} else {
 		d.holdAhead(d.outcome(g))
+	}
+}
+
+// keepPlace keeps capacity for the missing pods of a partly bound gang during the pause after a failed start. If other work took that
+// capacity, the gang would lose its bound pods as well.
+func (d *decision) keepPlace(item *queue.Item, blocked *facts.Result) {
+	if blocked.Cause == facts.StartFailed && item.Unit == nil && d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil {
+		d.try(item, facts.Result{}, d.useFree, d.awaitTerminating)
 	}
 }
 
