@@ -173,14 +173,14 @@ func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
 	return milliGPU
 }
 
-// awaitedBy returns the GPUs, in thousandths, of the gangs of a queue that start when their new nodes are usable. They count
-// against its quota, because they will run by the time that a gang which buys nodes now evicts anything.
+// awaitedBy returns the GPUs, in thousandths, of the gangs of a queue that start when their new nodes are usable, or as soon as a holder
+// has got a GPU for them. They count against its quota, because they will run by the time that a gang which buys nodes now evicts anything.
 func (w *world) awaitedBy(queue string) (milliGPU int64) {
 	for _, g := range w.gangs() {
 		if g.queue != queue || g.boundPods > 0 {
 			continue
 		}
-		if reserved, _ := w.pendingCapacity(g); reserved > 0 {
+		if reserved, _ := w.pendingCapacity(g); reserved > 0 || g.gpus%1000 != 0 && w.unusedHolder() != "" {
 			milliGPU += g.gpus
 		}
 	}

@@ -73,9 +73,7 @@ const maxEvictions = 15
 
 // checkEvict checks that a gang may be evicted, and counts its evictions.
 func (w *world) checkEvict(p *corev1.Pod) {
-	for _, q := range w.queueAndAncestors(queueOf(p)) {
-		w.lastEviction[q] = time.Now()
-	}
+	w.recordEviction(queueOf(p))
 	for _, g := range w.gangs() {
 		if g.name != gangNameOf(p) {
 			continue
@@ -266,9 +264,12 @@ func isDraining(n *corev1.Node) bool {
 	return slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.DrainingTaint })
 }
 
-// nodesArePending reports whether an instance may still become usable.
+// nodesArePending reports whether an instance may still become usable, as far as the manager can know.
 func (w *world) nodesArePending() bool {
 	for _, g := range w.groups {
+		if slices.ContainsFunc(g.phantoms, func(i *instance) bool { return time.Since(i.launched) < timeout }) {
+			return true
+		}
 		for _, i := range g.instances {
 			if i.terminates.IsZero() && !w.usable(g, i) && time.Since(i.launched) < timeout {
 				return true

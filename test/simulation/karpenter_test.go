@@ -85,8 +85,11 @@ func (n *nodeClaims) Launch(c *fakekarpenter.Claim) (string, error) {
 		return "", fakekarpenter.ErrInsufficientCapacity
 	}
 	g.available = max(0, g.available-1)
-	if first := n.instances[c.GetName()]; first != nil && (first.terminates.IsZero() || n.returned[c.GetName()]) {
-		w.violation("%s is launched again after %s", c.GetName(), first.id)
+	if first := n.instances[c.GetName()]; first != nil {
+		if first.terminates.IsZero() || n.returned[c.GetName()] {
+			w.violation("%s is launched again after %s", c.GetName(), first.id)
+		}
+		n.forgetLaunch(first)
 	}
 	i := w.launchInstance(g, r.CapacityRequest, r.Token)
 	i.labels, i.annotations, n.instances[c.GetName()] = c.GetLabels(), c.GetAnnotations(), i
@@ -140,10 +143,17 @@ func (n *nodeClaims) deleted(c *unstructured.Unstructured) {
 	}
 	if n.returned[c.GetName()] = providerID != ""; providerID != "" {
 		w.checkTerminate(g, i)
-	} else if k := slices.IndexFunc(w.launches, i.launched.Equal); k >= 0 {
-		w.launches = slices.Delete(w.launches, k, k+1) // The manager never learns of this launch, and cannot count it against a limit.
+	} else {
+		n.forgetLaunch(i)
 	}
 	i.terminates = time.Now().Add(20 * time.Second)
+}
+
+// forgetLaunch is for an instance that its NodeClaim never named. The manager cannot count such a launch against a limit.
+func (n *nodeClaims) forgetLaunch(i *instance) {
+	if k := slices.IndexFunc(n.w.launches, i.launched.Equal); k >= 0 {
+		n.w.launches = slices.Delete(n.w.launches, k, k+1)
+	}
 }
 
 // unmatched returns the NodeClaims without an instance and the instances without a NodeClaim. It is empty in a stable state.

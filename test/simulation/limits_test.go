@@ -73,6 +73,12 @@ type limitViolation struct {
 	text  string
 }
 
+func (w *world) recordEviction(queue string) {
+	for _, q := range w.queueAndAncestors(queue) {
+		w.lastEviction[q] = time.Now()
+	}
+}
+
 // checkOverLimit reports the purchases beyond a limit that no eviction followed.
 func (w *world) checkOverLimit() {
 	const moment = 10 * time.Second

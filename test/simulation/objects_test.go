@@ -93,6 +93,9 @@ func (o objects) Patch(ctx context.Context, object client.Object, p client.Patch
 			w.logLocked("capmgr resized %s: %d to %d, without %v",
 				rc.Name, *before.Replicas, *g.Replicas, g.ScaleStrategy.WorkersToDelete)
 		}
+		if ray.Suspended(rc) || len(rc.Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete) > 0 {
+			w.recordEviction(queueOf(rc)) // KubeRay deletes the pods.
+		}
 		w.clusters.put(rc)
 		object.(*unstructured.Unstructured).Object = unstructuredOf(rc)
 		return nil
