@@ -3,6 +3,7 @@ package execute
 import (
 	"context"
 	"fmt"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -120,17 +121,16 @@ func (c *requestCreator) recordPurchase(ctx context.Context, s plan.CreateCapaci
 	if !c.cache.LimitsNewNodes() {
 		return nil
 	}
-	purchase := state.PurchaseRecord{
-		Request: s.Gang.Namespace + "/" + s.Request,
-		At:      c.now().Add(state.AssumedLaunchTime),
-		Queue:   s.Queue,
-	}
+	purchase := state.PurchaseRecord{Request: s.Gang.Namespace + "/" + s.Request, Queue: s.Queue}
 	if owner := (v1alpha1.GangReference{APIVersion: s.Gang.APIVersion, Kind: s.Gang.Kind}); !owner.KeepsWarm() {
 		purchase.Gang = s.Gang.String()
 	}
+	var longest time.Duration
 	for _, p := range s.Purchases {
 		purchase.Nodes += p.Count
+		longest = max(longest, c.cache.AssumedLaunchTime(p.Group))
 	}
+	purchase.At = c.now().Add(longest)
 	c.cache.RecordPurchase(purchase)
 	return c.store.save(ctx)
 }

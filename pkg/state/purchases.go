@@ -160,8 +160,14 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 	return recent
 }
 
-// AssumedLaunchTime is how long a launch is assumed to take if its end is never recorded, because the manager dies or the gang is deleted.
-const AssumedLaunchTime = time.Minute
+// AssumedLaunchTime returns how long a launch in a node group is assumed to take if its end is never recorded, because the manager dies or
+// the gang is deleted. Karpenter goes on launching without the manager, until the NodeClaim times out.
+func (c *settings) AssumedLaunchTime(group string) time.Duration {
+	if g := c.NodeGroup(group); g != nil && g.Provider == v1alpha1.ProviderKarpenter {
+		return max(time.Minute, g.ProvisionTimeout.Duration)
+	}
+	return time.Minute
+}
 
 // launchedAt returns the latest time at which the cloud may have launched the nodes of a request. It adds a second, because the API server
 // stores only whole seconds. While a launch is still open, the result stays within the purchase window, however old the request is.
@@ -171,7 +177,11 @@ func (c *purchaseCache) launchedAt(now time.Time, r *v1alpha1.CapacityRequest) t
 			return c.LastTransitionTime.Add(time.Second)
 		}
 	}
-	at := r.CreationTimestamp.Add(AssumedLaunchTime)
+	var longest time.Duration
+	for _, n := range r.Spec.Nodes {
+		longest = max(longest, c.AssumedLaunchTime(n.NodeGroup))
+	}
+	at := r.CreationTimestamp.Add(longest)
 	if earliest := now.Add(time.Second - snapshot.PurchaseWindow); at.Before(earliest) && c.exists(r) {
 		return earliest
 	}
