@@ -28,7 +28,7 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if o.WasComplete {
-		if !d.shrink(o) && !d.restart(o, true) {
+		if !d.shrink(o) && !d.avoidRestart(o) && !d.restart(o, true) {
 			d.replace(o)
 		}
 		return
@@ -85,8 +85,9 @@ const podReplacementTimeout = 11 * time.Minute
 func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 	unavailable := o.Result.Unavailable
 	switch {
-	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes,
-		unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit):
+	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes, o.AwaitsRoom,
+		unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit),
+		unavailable != nil && unavailable.WaitsForRoom() && d.awaitsRoom(o.Result.Item):
 		return time.Time{}
 	case o.WasComplete && len(o.NotCreated) > 0:
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))

@@ -132,7 +132,7 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 	case runs:
 		d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		return
-	case d.restartOnPurchase(g):
+	case d.restartOnPurchase(item):
 		return
 	default:
 		d.abandonPurchase(b, result)

@@ -118,6 +118,12 @@ func (d *decision) findRoom(item *queue.Item, victims []*preempt.Victim) (scalin
 	return d.trialPurchase(item.Gang).MakeRoom(item.Pods, nodes)
 }
 
+// awaitsRoom reports whether an item only has to wait until nodes that nobody uses are terminated, and can then buy its own.
+func (d *decision) awaitsRoom(item *queue.Item) bool {
+	defer d.journal.Rollback(d.journal.Checkpoint())
+	return d.holdRoom(item)
+}
+
 // holdRoom reserves the nodes that have to be terminated before an item can buy its own, and the emptied nodes that it will use. It reports
 // whether any nodes have to be terminated, and the cloud is expected to deliver the new ones.
 func (d *decision) holdRoom(item *queue.Item) bool {

@@ -53,6 +53,21 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 	return true
 }
 
+// avoidRestart tries once more to place the missing pods beside the running ones, and reports whether that is possible. The gangs that got
+// capacity after this gang's turn may have freed some, or may have taken their queue above its quota.
+func (d *decision) avoidRestart(o *facts.Outcome) bool {
+	item := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}
+	if !o.Restartable || !lacksCapacity(o) || d.outOfBudget() || d.queues.Exceeded(o.Info, item.Request, queue.Allocated) != nil {
+		return false
+	}
+	result := d.try(item, facts.Result{}, d.evictingFinished(d.awaitTerminating), d.evict)
+	if result.Holds {
+		d.separateEquivalents([]facts.Result{result})
+		d.record(item, result)
+	}
+	return result.Holds
+}
+
 // scheduleAgain finds capacity for the pods that will replace an evicted gang.
 func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 	again := g.Restarted()
@@ -98,8 +113,10 @@ func (d *decision) hasBoughtForRestart(g *gang.Info) bool {
 	return bought > len(g.Missing) && slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool { return !d.victims.IsEvicted(p) })
 }
 
-// restartOnPurchase restarts a gang whose new nodes are usable, but are not where its running pods are. It reports whether it did so.
-func (d *decision) restartOnPurchase(g *gang.Info) bool {
+// restartOnPurchase restarts a gang whose new nodes are usable, but are not where its running pods are. It reports whether it did so. A gang
+// that only has to evict other work for the rest of its missing pods is not restarted.
+func (d *decision) restartOnPurchase(missing *queue.Item) bool {
+	g := missing.Gang
 	return g.WasComplete && !g.HasMinimum && !g.Finishing && len(g.Running) > 0 && g.BelowMinimumGrace >= 0 &&
-		!d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace)) && d.restart(d.outcome(g), false)
+		!d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace)) && !d.getsRoom(missing) && d.restart(d.outcome(g), false)
 }

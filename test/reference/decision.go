@@ -135,10 +135,12 @@ func (d *decision) checkNecessary(e eviction) {
 	}
 }
 
-// checkRestarts reports a violation if a gang is restarted although its missing pods could have the place of its own elastic pods. They may
-// use only the nodes of those pods, because the plan may hold any other capacity for someone else.
+// checkRestarts reports a violation if a gang is restarted although it could stay where it is, or although its missing pods could have the
+// place of its own elastic pods. In the second case, they may use only the nodes of those pods, because the plan may hold any other capacity
+// for someone else.
 func (d *decision) checkRestarts() {
 	for _, g := range d.restarting {
+		d.checkCouldStay(g)
 		for _, v := range g.losses() {
 			if len(v.pods) == len(g.running()) || d.mayBeProtected(g) {
 				continue
@@ -151,6 +153,25 @@ func (d *decision) checkRestarts() {
 				d.violated(LeastHarm, "a gang is restarted although it could shrink", "%s without %s: %s", g, podNames(v.pods), p)
 			}
 		}
+	}
+}
+
+// checkCouldStay reports a violation if all gangs in the plan would get their capacity even if a restarted gang kept its running pods.
+func (d *decision) checkCouldStay(g *gang) {
+	if slices.ContainsFunc(d.evictions, func(e eviction) bool { return e.gang == g }) {
+		return
+	}
+	others := *d
+	others.restarting = without(d.restarting, []*gang{g})
+	q := others.everythingHeld()
+	q.staying, q.pods = append(q.staying, g.running()...), append(q.pods, g.missing()...)
+	for _, other := range d.evictions {
+		if other.relocates {
+			q.pods = append(q.pods, other.pods...)
+		}
+	}
+	if p, ok := d.place(q); ok {
+		d.violated(LeastHarm, "a gang is restarted although it could stay", "%s: %s", g, p)
 	}
 }
 
