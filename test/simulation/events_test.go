@@ -230,6 +230,7 @@ func (h *eventSource) resize() {
 			g := &rc.Spec.WorkerGroupSpecs[0]
 			g.Replicas, g.MaxReplicas = &n, &n
 		})
+		h.w.limitsChanged[rc.Name] = time.Now()
 		h.w.logLocked("%s requests %d workers", rc.Name, n)
 	}
 }

@@ -40,11 +40,12 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	})
 	before, milliCPU := w.pendingCapacity(g)
 	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && milliCPU < w.contendingMilliCPU(g)
-	if buysGPUs && !isForHead && g.gpus > 0 && before >= g.desired {
+	isKnown := time.Since(w.limitsChanged[g.name]) > watchLag
+	if buysGPUs && !isForHead && isKnown && g.gpus > 0 && before >= g.desired {
 		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
 			r.Name, g.name, before, g.desired)
 	}
-	if g.suspended && time.Since(w.limitsChanged[g.name]) > watchLag {
+	if g.suspended && isKnown {
 		w.violation("%s is created for %s, which is suspended", r.Name, g.name)
 	}
 	if w.limitsChangedRecently(g.queue) || g.gpus == 0 {

@@ -63,7 +63,7 @@ type world struct {
 	// Until these times, all calls are throttled.
 	apiThrottledUntil, cloudThrottledUntil time.Time
 
-	// limitsChanged has, by name, when the limit of a queue changed or a gang was suspended.
+	// limitsChanged has, by name, when the limit of a queue changed or a gang was suspended or resized by its user.
 	limitsChanged map[string]time.Time
 
 	protected  map[string]time.Time // since when nodes have the do-not-disrupt annotation
