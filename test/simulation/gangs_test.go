@@ -174,13 +174,17 @@ func (w *world) evictableFor(g *gang, queue string) (milliGPU int64) {
 }
 
 // awaitedBy returns the GPUs, in thousandths, of the gangs of a queue that start when their new nodes are usable, or as soon as a holder
-// has got a GPU for them. They count against its quota, because they will run by the time that a gang which buys nodes now evicts anything.
+// has got a GPU for them. It adds the elastic workers that the same plan may grant. They all count against its quota, because they will run
+// by the time that a gang which buys nodes now evicts anything.
 func (w *world) awaitedBy(queue string) (milliGPU int64) {
 	for _, g := range w.gangs() {
-		if g.queue != queue || g.boundPods > 0 {
+		if g.queue != queue {
 			continue
 		}
-		if reserved, _ := w.pendingCapacity(g); reserved > 0 || g.gpus%1000 != 0 && w.unusedHolder() != "" {
+		switch reserved, _ := w.pendingCapacity(g); {
+		case g.isComplete():
+			milliGPU += max(0, g.desired-(w.use(queue, "", false)-w.use(queue, g.uid, false)))
+		case g.boundPods == 0 && (reserved > 0 || g.gpus%1000 != 0 && w.unusedHolder() != ""):
 			milliGPU += g.gpus
 		}
 	}

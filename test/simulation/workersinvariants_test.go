@@ -135,7 +135,7 @@ func (w *workersWorld) checkIdleFirst(rc *rayv1.RayCluster, added []*corev1.Pod)
 	}
 	for _, p := range added {
 		n := w.nodes[p.Name]
-		if n == nil || !n.busy || time.Since(n.changed) < settledAfter {
+		if n == nil || !n.busy || p.DeletionTimestamp != nil || time.Since(n.changed) < settledAfter {
 			continue
 		}
 		for _, o := range w.pods {
