@@ -56,6 +56,8 @@ type instance struct {
 	joined          time.Time
 	lastUsed        time.Time // lastUsed is when pods last ran on it, or zero for never.
 	lastUsedOrReady time.Time // lastUsedOrReady is lastUsed, or else when it became usable.
+	// wasProtected is true once a user has forbidden to remove its node. From then on it is an ordinary node.
+	wasProtected bool
 }
 
 // launch is the result of a launch, by its token.

@@ -238,7 +238,8 @@ func (w *world) checkDurations(alive time.Duration) {
 	partial, half := w.partial(), w.partlyLaunched()
 	for _, name := range sorted(w.groups) {
 		for _, i := range w.groups[name].instances {
-			if !i.terminates.IsZero() || !partial[i.request] && !half[i.request] || w.isOrphan(i) || w.wasUsed(i) {
+			i.wasProtected = i.wasProtected || !w.protected[i.node].IsZero()
+			if !i.terminates.IsZero() || !partial[i.request] && !half[i.request] || w.isOrphan(i) || w.wasUsed(i) || i.wasProtected {
 				delete(w.unusedFor, i.id)
 				continue
 			}
