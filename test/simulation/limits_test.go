@@ -34,12 +34,13 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		return // deleted during the call
 	}
 	// Lost or occupied nodes may be replaced, but not if the reserved nodes are enough for all replicas. A head whose place was taken may
-	// still need a node without GPUs, or any one node if other pods leave it no CPU.
+	// still need a node without GPUs, or any one node if other pods leave it no CPU. The pods that share the gang's last GPU may do that too.
 	buysGPUs := slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool {
 		return w.groups[n.NodeGroup].shape.GPUs > 0
 	})
 	before, milliCPU := w.pendingCapacity(g)
-	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && milliCPU < w.contendingMilliCPU(g)
+	lacksCPU := milliCPU < w.contendingMilliCPU(g) || g.gpus%1000 != 0
+	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && lacksCPU
 	isKnown := time.Since(w.limitsChanged[g.name]) > watchLag
 	if buysGPUs && !isForHead && isKnown && g.gpus > 0 && before >= g.desired {
 		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
