@@ -183,6 +183,9 @@ func (r *resizer) readForResize(
 	if n := w.integer("replicas"); n != s.From {
 		return nil, stalef("replicas is %d, not %d", n, s.From)
 	}
+	if err := checkUsersReplicas(w, s); err != nil {
+		return nil, err
+	}
 	if list := w.workersToDelete(); !slices.Equal(list, s.WorkersToDelete) {
 		return nil, stalef("workersToDelete is %v, not %v", list, s.WorkersToDelete)
 	}
@@ -199,6 +202,23 @@ func (r *resizer) readForResize(
 		}
 	}
 	return w, checkRemovedWorkers(s, removed, pods)
+}
+
+// checkUsersReplicas returns a stale error if a user has asked for other replicas since the step was planned. The field alone does not show
+// that if capmgr has changed it in the meantime, and the user has then set the old number again.
+func checkUsersReplicas(w *workerGroup, s plan.ResizeWorkerGroup) error {
+	rc, err := ray.DecodeCluster(w.cluster)
+	if err != nil {
+		return err
+	}
+	groups, err := ray.WorkersOf(rc)
+	if err != nil {
+		return err
+	}
+	if g := groups[s.Index]; g != nil && g.ChangedByOthers && g.DesiredReplicas != s.DesiredReplicas {
+		return stalef("the user wants %d replicas, not %d", g.DesiredReplicas, s.DesiredReplicas)
+	}
+	return nil
 }
 
 // checkRemovedWorkers returns a stale error if it is no longer safe to add the pods to workersToDelete. KubeRay deletes every
