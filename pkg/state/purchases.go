@@ -141,6 +141,8 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 			for _, st := range r.Status.Nodes {
 				p.Nodes += len(st.Instances)
 			}
+			// A launch that a new leader repeats does not return the instances that have been lost since, although they were bought.
+			p.Nodes = max(p.Nodes, int(r.Status.ReadyNodes))
 		}
 		requested[p.Request] = true
 		if p.Nodes > 0 && isRecent(p) {

@@ -72,6 +72,17 @@ func TestRecentPurchases(t *testing.T) {
 				{At: ago(30*time.Minute - time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
 			},
 		},
+		"ready nodes were lost, and the next leader's launch failed": {
+			func(c *state.Cache) {
+				r := request("x", "g5-a", 3, ago(10*time.Minute),
+					withCondition(v1alpha1.ConditionFailed, v1alpha1.ReasonInsufficientCapacity, ago(30*time.Second)))
+				r.Status.ReadyNodes = 3
+				c.AssumeRequest(r)
+			},
+			[]snapshot.RecentPurchase{
+				{At: ago(29 * time.Second), Nodes: 3, Queue: "team-a", Gang: "raycluster/ml/train"},
+			},
+		},
 		"request deleted": {
 			func(c *state.Cache) {
 				r := request("x", "g5-a", 3, ago(time.Minute))
