@@ -17,7 +17,6 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/google/go-cmp/cmp"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	ctrl "sigs.k8s.io/controller-runtime"
@@ -127,33 +126,22 @@ func readSamples(dir string) (samples []*sample, err error) {
 	return samples, err
 }
 
-// apply applies the samples as users do.
+// apply applies the samples as users do. It applies one at a time, because some samples contain the same ClusterRoles, and kubectl fails
+// if two of its processes both try to create one.
 func (c *cluster) apply(t *testing.T, samples []*sample) {
 	t.Helper()
-	g, ctx := errgroup.WithContext(t.Context())
-	g.SetLimit(2)
 	for _, s := range samples {
-		g.Go(func() error {
-			if err := c.Client.Create(ctx,
-				&corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}); err != nil {
-				return err
+		check(t, c.Client.Create(t.Context(), &corev1.Namespace{ObjectMeta: metav1.ObjectMeta{Name: s.namespace}}))
+		c.dashboards.Job(s.rayJob, "RUNNING")
+		created, err := c.Kubectl(t.Context(), nil, s.verb, "--namespace="+s.namespace, "--filename="+s.file, "--output=name")
+		if err != nil {
+			s.refused = refusal(err.Error())
+		}
+		for object := range strings.FieldsSeq(created) {
+			if kind, name, isRay := strings.Cut(object, ".ray.io/"); isRay {
+				s.workload = kind + "/" + name
 			}
-			c.dashboards.Job(s.rayJob, "RUNNING")
-			created, err := c.Kubectl(ctx, nil, s.verb, "--namespace="+s.namespace,
-				"--filename="+s.file, "--output=name")
-			if err != nil {
-				s.refused = refusal(err.Error())
-			}
-			for object := range strings.FieldsSeq(created) {
-				if kind, name, isRay := strings.Cut(object, ".ray.io/"); isRay {
-					s.workload = kind + "/" + name
-				}
-			}
-			return ctx.Err()
-		})
-	}
-	if err := g.Wait(); err != nil {
-		t.Fatal(err)
+		}
 	}
 }
 
