@@ -11,6 +11,8 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
 // fault is what goes wrong with a call.
@@ -83,6 +85,9 @@ type process struct {
 	started     time.Time
 	pausedUntil time.Time     // The process is stopped until this time, as if by SIGSTOP.
 	lostLease   chan struct{} // closed when another process may become the leader
+
+	cache             *state.Cache // It is nil if the process runs no manager.
+	startDelayedUntil time.Time    // A slow call keeps the manager from making its first decision until this time.
 }
 
 var errCrashed = errors.New("the manager has crashed")
@@ -137,6 +142,7 @@ func (l *process) call(ctx context.Context, key string, writes bool, lost, refus
 		case p < 89 && !l.w.faults.basic:
 			took += time.Duration(r.IntN(30)) * time.Second
 			answer = time.Duration(r.IntN(30)) * time.Second // the API server ends a request after a minute
+			l.noteSlowCall(key, took+answer)
 		}
 	}
 	if err := sleep(ctx, took); err != nil {
@@ -172,6 +178,15 @@ func (l *process) call(ctx context.Context, key string, writes bool, lost, refus
 		return errCrashed
 	}
 	return err
+}
+
+// noteSlowCall logs a call that takes unusually long. A manager decides nothing before it has read the node groups, so a slow call
+// before then delays its start.
+func (l *process) noteSlowCall(key string, takes time.Duration) {
+	l.w.logf("%s: takes %s", key, takes.Round(time.Second))
+	if l.cache != nil && !l.cache.CloudSynced() {
+		l.w.locked(func() { l.startDelayedUntil = latest(l.startDelayedUntil, time.Now().Add(takes)) })
+	}
 }
 
 // sleep waits in virtual time.

@@ -89,7 +89,7 @@ func (l *process) hasLostLease() bool {
 // uptime returns how much of the last second the manager could act. It needs some time to start.
 func (w *world) uptime() time.Duration {
 	l := w.leader
-	if l == nil || time.Since(l.started) < 15*time.Second ||
+	if l == nil || time.Since(l.started) < 15*time.Second || time.Now().Before(l.startDelayedUntil) ||
 		time.Now().Before(latest(l.pausedUntil, latest(w.apiThrottledUntil, w.cloudThrottledUntil))) {
 		return 0
 	}
@@ -99,6 +99,7 @@ func (w *world) uptime() time.Duration {
 // runProcess runs one process of the manager, configured as in pkg/manager.
 func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker) {
 	cache := state.New(w.config)
+	l.cache = cache
 	synced := make(chan struct{})
 	providers := l.providers()
 	observer := &state.Observer{
