@@ -47,17 +47,20 @@ func (x *antiAffinityIndex) beginDecision() { x.current = false }
 func (x *antiAffinityIndex) mayExclude(
 	nodes []*snapshot.Node, pod *corev1.Pod, node *snapshot.Node, changes []snapshot.PlannedChange,
 ) bool {
-	return x.selects(nodes, pod, changes) || !x.hasNode(node) && selectsPod(termsOn(node), pod)
+	return x.hasTerms(nodes, changes) && x.selects(pod) || !x.hasNode(node) && selectsPod(termsOn(node), pod)
 }
 
-// selects reports whether a term of a bound pod, or of a pod that the decision has placed, selects the pod.
-func (x *antiAffinityIndex) selects(nodes []*snapshot.Node, pod *corev1.Pod, changes []snapshot.PlannedChange) bool {
+// hasTerms brings the index up to date, and reports whether a bound pod or a pod that the decision has placed has any term.
+func (x *antiAffinityIndex) hasTerms(nodes []*snapshot.Node, changes []snapshot.PlannedChange) bool {
 	if !x.current {
 		x.updateNodes(nodes)
 	}
-	if x.update(changes); len(x.bound)+len(x.planned) == 0 {
-		return false
-	}
+	x.update(changes)
+	return len(x.bound)+len(x.planned) > 0
+}
+
+// selects reports whether any term selects the pod. It must be called after hasTerms.
+func (x *antiAffinityIndex) selects(pod *corev1.Pod) bool {
 	selected, known := x.selected[pod]
 	if !known {
 		selected = selectsPod(x.bound, pod) || selectsPod(x.planned, pod)

@@ -10,8 +10,9 @@ import (
 // NodesToTerminateEarly returns the steps that terminate empty nodes before their idle time is over, because they count against a limit
 // that keeps work waiting. These are the nodes that a Room frees, and the cordoned nodes in groups that have reached a limit. planned has
 // the other terminations of the decision.
-func NodesToTerminateEarly(s *snapshot.Snapshot, room Room, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
-	if len(room.Freed) == 0 && !slices.ContainsFunc(s.Nodes, func(n *snapshot.Node) bool { return n.Cordoned }) {
+func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
+	s := m.Snapshot
+	if len(room.Freed) == 0 && !slices.ContainsFunc(m.Nodes.Notable, func(n *snapshot.Node) bool { return n.Cordoned }) {
 		return nil
 	}
 	isPlanned := map[string]bool{} // The key is the instance ID.

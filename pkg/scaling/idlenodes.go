@@ -84,7 +84,7 @@ func candidatesOf(
 func isBroken(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
 	n := s.Node(i.Node)
 	return n != nil && (n.Interruption != "" || DriverFailed(n, s.Now)) ||
-		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(s, g, i)
+		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(i, overdueBefore(s, g))
 }
 
 // OrphanTimeout is how long an instance may take to register as a node after its CapacityRequest is gone. It is short because the instance

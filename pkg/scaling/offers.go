@@ -142,8 +142,9 @@ func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
 				ReadyAt: ready,
 			})
 		}
+		overdue := overdueBefore(s, g)
 		for _, i := range g.Instances {
-			if isBooting(s, g, i) {
+			if !isOverdue(i, overdue) && isBooting(s, i) {
 				name := i.Node
 				if name == "" {
 					name = i.ID
@@ -174,9 +175,9 @@ func requestedNodeName(request string, g *snapshot.NodeGroup, zone string, index
 	return fmt.Sprintf("%s/%s/%d", request, g.Name, index)
 }
 
-// isBooting reports whether an instance is expected to become usable by itself.
-func isBooting(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
-	if i.IsGoing() || isOverdue(s, g, i) {
+// isBooting reports whether an instance that is not overdue is expected to become usable by itself.
+func isBooting(s *snapshot.Snapshot, i snapshot.Instance) bool {
+	if i.IsGoing() {
 		return false
 	}
 	if i.Node == "" {
@@ -192,9 +193,14 @@ func isBooting(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 	return !hasWork && (n.NotReadySince.IsZero() || isRequested(s, i.ID))
 }
 
-// isOverdue reports whether the provision timeout of an instance has passed.
-func isOverdue(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
-	return !i.Launched.IsZero() && s.Now.Sub(i.Launched) > g.ProvisionTimeout
+// overdueBefore returns the launch time before which the provision timeout of a group's instances has passed.
+func overdueBefore(s *snapshot.Snapshot, g *snapshot.NodeGroup) time.Time {
+	return s.Now.Add(-g.ProvisionTimeout)
+}
+
+// isOverdue reports whether an instance was launched before the time that overdueBefore has returned.
+func isOverdue(i snapshot.Instance, overdue time.Time) bool {
+	return !i.Launched.IsZero() && i.Launched.Before(overdue)
 }
 
 // isRequested reports whether an instance belongs to an open request.

@@ -19,8 +19,8 @@ import (
 func (d *decision) makeRoom() scaling.Room {
 	helped, room := d.roomForFirst()
 	if d.buysSpareCapacity() {
-		for _, r := range d.unavailable() {
-			if r != helped && r.Unavailable.Offer != nil {
+		for _, r := range d.unavailable(func(u *scaling.Unavailable) bool { return u.Offer != nil }) {
+			if r != helped {
 				d.keepRoomFor(r.Item)
 			}
 		}
@@ -51,9 +51,9 @@ func (d *decision) skippedFor(g *gang.Info) (items []*queue.Item) {
 	return items
 }
 
-// unavailable returns the results for the items that are waiting because no nodes can be bought for them.
-func (d *decision) unavailable() []*facts.Result {
-	return d.waitingResults(func(r *facts.Result) bool { return r.Unavailable != nil })
+// unavailable returns the results for the items that are waiting because no nodes can be bought for them, for a chosen reason.
+func (d *decision) unavailable(chosen func(*scaling.Unavailable) bool) []*facts.Result {
+	return d.waitingResults(func(r *facts.Result) bool { return r.Unavailable != nil && chosen(r.Unavailable) })
 }
 
 // waitingResults returns the chosen results for items that have found no capacity. Minimums come before elastic units, and both are sorted

@@ -27,7 +27,7 @@ func (d *decision) keepOrTerminateNodes() {
 	})
 	d.requeueAt(next)
 	d.requeueAt(d.market.Limits.RetryAt)
-	early := scaling.NodesToTerminateEarly(d.snapshot, room, d.reachedLimits(), terminations)
+	early := d.market.NodesToTerminateEarly(room, d.reachedLimits(), terminations)
 	purchases := slices.DeleteFunc(spare.purchases, func(step plan.Step) bool {
 		return d.upsetsSpread(step, slices.Collect(maps.Values(d.outcomes)))
 	})
@@ -166,10 +166,8 @@ const retryWindow = 10 * time.Minute
 // placeForRetry handles pods whose nodes cannot be bought for a short time. It places as many of them as fit, which keeps the idle nodes
 // that they will also need from being terminated and then bought again.
 func (d *decision) placeForRetry() {
-	for _, r := range d.unavailable() {
-		if until := r.Unavailable.Until(); !until.After(d.now) || until.Sub(d.now) > retryWindow {
-			continue
-		}
+	endsSoon := func(u *scaling.Unavailable) bool { return u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow }
+	for _, r := range d.unavailable(endsSoon) {
 		for _, item := range append([]*queue.Item{r.Item}, d.skippedFor(r.Item.Gang)...) {
 			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.
 			search := cluster.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0}

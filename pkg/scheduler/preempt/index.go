@@ -18,8 +18,8 @@ type Index struct {
 	byNode  victimLists
 	added   []*Victim // These victims are not in byQueue and byNode until Sort is called.
 
-	// priorities counts the victims of each queue by their priority.
-	priorities map[string]map[int64]int
+	// priorities has the priority of each gang with victims, by queue and in ascending order.
+	priorities map[string][]int64
 
 	finished []*Victim // These victims have finished and still hold GPUs. They are sorted.
 
@@ -58,15 +58,12 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 		x.ByGang = map[snapshot.GangID][]*Victim{}
 		x.byQueue.of = map[string][]*Victim{}
 		x.byNode.of = map[string][]*Victim{}
-		x.priorities = map[string]map[int64]int{}
+		x.priorities = map[string][]int64{}
 	}
-	if x.priorities[g.Queue] == nil {
-		x.priorities[g.Queue] = map[int64]int{}
-	}
+	x.priorities[g.Queue] = slices.Insert(x.priorities[g.Queue], x.afterPriority(victims[0]), victims[0].cost.priority)
 	x.ByGang[g.ID] = victims
 	for _, v := range victims {
 		v.cost.queuePriority = queuePriority
-		x.priorities[g.Queue][v.cost.priority]++
 	}
 	x.added = append(x.added, victims...)
 }
@@ -115,18 +112,26 @@ func (x *Index) Remove(g *gang.Info) {
 		if v.wastesGPUs() {
 			x.finished = slices.DeleteFunc(x.finished, func(o *Victim) bool { return o == v })
 		}
-		if x.priorities[g.Queue][v.cost.priority]--; x.priorities[g.Queue][v.cost.priority] == 0 {
-			delete(x.priorities[g.Queue], v.cost.priority)
-		}
 		x.byQueue.remove(g.Queue, v)
 		for _, node := range v.nodes {
 			x.byNode.remove(node, v)
 		}
 	}
+	if victims := x.ByGang[g.ID]; victims != nil {
+		at := x.afterPriority(victims[0])
+		x.priorities[g.Queue] = slices.Delete(x.priorities[g.Queue], at-1, at)
+	}
 	if len(x.priorities[g.Queue]) == 0 {
 		delete(x.priorities, g.Queue)
 	}
 	delete(x.ByGang, g.ID)
+}
+
+// afterPriority returns the index of the first priority in a victim's queue that is higher than its own. Most gangs of a queue have the same
+// priority, so adding or removing one there moves few others.
+func (x *Index) afterPriority(v *Victim) int {
+	at, _ := slices.BinarySearch(x.priorities[v.Gang.Queue], v.cost.priority+1)
+	return at
 }
 
 // IsEvicted reports whether the decision evicts a pod.
