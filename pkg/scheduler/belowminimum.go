@@ -28,7 +28,7 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if o.WasComplete {
-		if !d.shrink(o) && !d.avoidRestart(o) && !d.restart(o, true) {
+		if !d.regainMinimum(o) && !d.restart(o, true) {
 			d.replace(o)
 		}
 		return
@@ -38,37 +38,47 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 	}
 }
 
-// shrink evicts elastic pods of a gang so that the missing pods of its minimum can take their place. It reports whether that is possible.
-func (d *decision) shrink(o *facts.Outcome) bool {
+// regainMinimum tries once more to place a gang's missing pods beside its running ones, and reports whether that is possible. The pods may
+// now take the place of the gang's own elastic pods. If the alternative is a restart, it is also worth looking at other work again: the gangs
+// that got capacity after this gang's turn may have freed some, or may have taken their queue above its quota.
+func (d *decision) regainMinimum(o *facts.Outcome) bool {
 	if !lacksCapacity(o) || d.outOfBudget() {
 		return false
 	}
-	item, before := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}, d.victims.Evicted
-	result := d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
-		victims := d.preemption.EvictElastic(o.Info)
-		if len(victims) == 0 || d.queues.Exceeded(o.Info, item.Request, queue.Allocated) != nil {
-			return facts.Result{}
-		}
-		found := d.awaitTerminating(item)
-		if !found.Holds {
-			return found
-		}
-		victims, err := d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
-		if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
-			return facts.Result{} // The next decision tries again.
-		}
-		found.Victims = victims
-		return found
-	})
-	if !result.Holds {
-		return false
+	item, strategies := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}, []strategy{d.evictOwnElastic}
+	if o.Restartable && d.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil {
+		strategies = append(strategies, d.evictingFinished(d.awaitTerminating), d.evict)
 	}
-	for _, v := range result.Victims {
+	result := d.try(item, facts.Result{}, strategies...)
+	if result.Holds {
+		d.separateEquivalents([]facts.Result{result})
+		d.record(item, result)
+	}
+	return result.Holds
+}
+
+// evictOwnElastic places the missing pods of a gang's minimum on the capacity of its own elastic pods.
+func (d *decision) evictOwnElastic(item *queue.Item) facts.Result {
+	before := d.victims.Evicted
+	victims := d.preemption.EvictElastic(item.Gang)
+	if len(victims) == 0 || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+		return facts.Result{}
+	}
+	found := d.awaitTerminating(item)
+	if !found.Holds {
+		return found
+	}
+	victims, err := d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
+	if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
+		return facts.Result{} // The next decision tries again.
+	}
+	evictions := len(d.evictions)
+	d.journal.Record(func() { d.evictions = d.evictions[:evictions] })
+	for _, v := range victims {
 		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
 	}
-	d.separateEquivalents([]facts.Result{result})
-	d.record(item, result)
-	return true
+	found.Victims = victims
+	return found
 }
 
 // lacksCapacity reports whether nothing but capacity keeps a gang from getting its missing pods.

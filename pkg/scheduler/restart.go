@@ -53,21 +53,6 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 	return true
 }
 
-// avoidRestart tries once more to place the missing pods beside the running ones, and reports whether that is possible. The gangs that got
-// capacity after this gang's turn may have freed some, or may have taken their queue above its quota.
-func (d *decision) avoidRestart(o *facts.Outcome) bool {
-	item := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}
-	if !o.Restartable || !lacksCapacity(o) || d.outOfBudget() || d.queues.Exceeded(o.Info, item.Request, queue.Allocated) != nil {
-		return false
-	}
-	result := d.try(item, facts.Result{}, d.evictingFinished(d.awaitTerminating), d.evict)
-	if result.Holds {
-		d.separateEquivalents([]facts.Result{result})
-		d.record(item, result)
-	}
-	return result.Holds
-}
-
 // scheduleAgain finds capacity for the pods that will replace an evicted gang.
 func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 	again := g.Restarted()
