@@ -11,8 +11,8 @@ import (
 const maxBackoff = 5 * time.Minute
 
 var (
-	// lastingBackoff applies to a write that would fail again, such as one that an admission policy has rejected.
-	lastingBackoff = backoff.Doubling{First: 15 * time.Second, Max: maxBackoff}
+	// LastingBackoff applies to a write that would fail again, such as one that an admission policy has rejected.
+	LastingBackoff = backoff.Doubling{First: 15 * time.Second, Max: maxBackoff}
 	// transientBackoff applies to a write that has failed for another reason, such as a conflict.
 	transientBackoff = backoff.Doubling{First: time.Second, Max: maxBackoff}
 )
@@ -21,7 +21,7 @@ var (
 // after a transient error is immediate.
 func backoffAfter(failures int, lasting bool) time.Duration {
 	if lasting {
-		return lastingBackoff.After(failures)
+		return LastingBackoff.After(failures)
 	}
 	return transientBackoff.After(failures - 1)
 }

@@ -33,7 +33,7 @@ func TestTaskBacksOffAfterPanic(t *testing.T) {
 	if !tasks.isBusy("a") || tasks.isBusy("b") {
 		t.Error("only the task that has panicked should back off")
 	}
-	now = now.Add(lastingBackoff.First)
+	now = now.Add(LastingBackoff.First)
 	if tasks.isBusy("a") {
 		t.Error("the task still backs off")
 	}

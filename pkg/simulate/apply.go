@@ -149,6 +149,14 @@ func (e *executor) bind(p *plan.Plan, b plan.Bind) error {
 	return errors.Join(errs...)
 }
 
+// RecordRefusedBind tells the manager that the API server has rejected a binding of a gang to a node. failures is the number of binds of
+// that gang that have failed in a row.
+func (e *executor) RecordRefusedBind(gang snapshot.ObjectRef, node string, failures int) {
+	failure := snapshot.StartFailure{Action: snapshot.BindPod, Node: node, Message: "simulated error"}
+	e.manager.cache.RecordRefusedBind(node, e.cluster.Now)
+	e.manager.cache.BackOffStart(gang.GangID(), e.cluster.Now.Add(execute.LastingBackoff.After(failures)), failure)
+}
+
 // shareGPUs assigns a pod its shared GPUs and creates their holders, as the real executor does.
 func (e *executor) shareGPUs(a plan.Assignment, p *corev1.Pod) {
 	if len(a.GPUGroups) == 0 {

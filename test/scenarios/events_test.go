@@ -46,6 +46,10 @@ type scenario struct {
 	activities map[string]activity // by the name of the workload
 	hasAgent   bool                // capmgr-agent reports which pods use their GPUs
 
+	submitsJobs  bool            // KubeRay moves RayJobs from Initializing to Running
+	refusing     map[string]bool // the nodes to which no pod can be bound
+	refusedBinds map[string]int  // how often in a row a bind was refused, by the UID of the gang
+
 	foreignPods int            // number of pods of another scheduler
 	rejected    map[string]int // number of pods that the kubelet has rejected, by node
 }
@@ -113,17 +117,19 @@ var events = map[string]struct {
 	"finish":   {1, "pod/NAME: it succeeds", finish},
 	"succeed":  {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
 	"fail":     {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
+	"submit-jobs": {0, ": from now on, KubeRay submits the job of a RayJob as soon as all pods of its cluster run",
+		submitJobs},
 	"end-job": {2, "rayjob/NAME Complete|Failed: its job ends for good, and KubeRay leaves its RayCluster in place",
 		leaveCluster},
 	"label": {2, "raycluster/NAME|rayjob/NAME|pod/NAME|NODE KEY=VALUE: set a label; an empty value removes it",
 		label},
-	"scale":   {3, "raycluster/NAME GROUP REPLICAS: set the replicas of a worker group", scale},
+	"scale":   {3, "raycluster/NAME|rayjob/NAME GROUP REPLICAS: set the replicas of a worker group", scale},
 	"suspend": {1, "raycluster/NAME", suspend(true)},
 	"resume":  {1, "raycluster/NAME", suspend(false)},
 	"limit":   {3, "QUEUE gpus|cpus N: set a limit", limit},
 
-	"resize": {2, "pod/NAME cpu|memory=QUANTITY...: resize its first container in place, if it runs and its node has room",
-		resize},
+	"resize": {2, "pod/NAME|raycluster/NAME|rayjob/NAME cpu|memory=QUANTITY...: " +
+		"resize the first container of the pod or the Ray head in place, if it runs and its node has room", resize},
 	"inject-selector": {2, "PREFIX KEY=VALUE: from now on, a webhook adds a node selector to new pods whose names begin so",
 		injectSelector},
 	"ungate":         {1, "PREFIX...: from now on, remove the scheduling gates of the pods whose names begin so", ungate},
@@ -149,6 +155,11 @@ var events = map[string]struct {
 	"untaint":   {1, "NODE: the component that tainted it removes its taints", untaint},
 	"offer":     {2, "NODE RESOURCE=QUANTITY: its kubelet offers that much of a resource", offer},
 	"node-gone": {1, "NODE: delete the node, its instance and its pods", deleteNode},
+
+	"node-deleting":  {1, "NODE: Karpenter begins to delete the node and its NodeClaim", beginNodeDeletion},
+	"delete-holders": {0, ": delete the pods that hold shared GPUs", deleteHolders},
+	"refuse-binds":   {1, "NODE: during pass, the API server rejects every binding to the node", refuseBinds(true)},
+	"accept-binds":   {1, "NODE: the API server accepts bindings to the node again", refuseBinds(false)},
 
 	"refuse":     {2, "GROUP insufficient capacity|quota exceeded|rejected: every launch fails", refuse},
 	"deliver":    {3, "GROUP N REASON: launches fail after N more instances", deliver},
@@ -580,10 +591,13 @@ func finish(s *scenario, args []string) (string, error) {
 
 // scale writes a worker group's replicas, as a user or the Ray autoscaler does.
 func scale(s *scenario, args []string) (string, error) {
-	_, ns, name := parseObject(args[0])
 	n, err := strconv.ParseInt(args[2], 10, 32)
 	if err != nil {
 		return "", err
+	}
+	ns, name := s.rayClusterOf(args[0])
+	if name == "" {
+		return "the job has no cluster\n", nil
 	}
 	found := false
 	err = s.world.ChangeRayCluster(ns, name, func(rc *rayv1.RayCluster) {

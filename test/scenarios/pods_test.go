@@ -28,7 +28,11 @@ func resize(s *scenario, args []string) (string, error) {
 		}
 		wanted[corev1.ResourceName(name)] = quantity
 	}
-	_, ns, name := parseObject(args[0])
+	kind, ns, name := parseObject(args[0])
+	if kind != "pod" {
+		ns, name = s.rayClusterOf(args[0])
+		name += "-head"
+	}
 	p := store.Get[*corev1.Pod](s.world.Objects, ns, name).DeepCopy()
 	if p == nil || p.Status.Phase != corev1.PodRunning || p.DeletionTimestamp != nil {
 		return "the pod does not run\n", nil

@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // LimitQueue sets the limit of a queue, in GPUs or CPU cores.
@@ -39,6 +41,18 @@ func (w *World) ChangeRayCluster(namespace, name string, change func(*rayv1.RayC
 // ChangeRayJob updates a RayJob. KubeRay does not copy the change to an existing RayCluster.
 func (w *World) ChangeRayJob(namespace, name string, change func(*rayv1.RayJob)) error {
 	return update(w, namespace, name, w.PutRayJob, change)
+}
+
+// DeleteGPUHolders deletes the pods that hold shared GPUs, as an administrator might do by mistake.
+func (w *World) DeleteGPUHolders() (err error) {
+	for _, p := range w.Pods() {
+		if p.Namespace == w.Config.LeaderElection.Namespace && p.Labels[v1alpha1.GPUGroupLabel] != "" {
+			err = errors.Join(err, w.DeletePod(p.Namespace, p.Name))
+		} else if p.Annotations[v1alpha1.GPUGroupsAnnotation] != "" {
+			w.lostHolder[p.UID] = true
+		}
+	}
+	return err
 }
 
 func update[T metav1.Object](w *World, namespace, name string, put, change func(T)) error {

@@ -156,7 +156,7 @@ func (w *objects) checkGang(b plan.Bind) error {
 	}
 	for _, p := range w.pods {
 		if metav1.IsControlledBy(p, rc) && p.Spec.NodeName != "" && !terminated(p) &&
-			(p.DeletionTimestamp == nil || w.isInterrupted(p.Spec.NodeName)) && !started[string(p.UID)] {
+			(p.DeletionTimestamp == nil || w.hasToLeave(p)) && !started[string(p.UID)] {
 			return nil
 		}
 	}
@@ -181,11 +181,11 @@ func (w *objects) checkGang(b plan.Bind) error {
 	return errors.Join(errs...)
 }
 
-func (w *objects) isInterrupted(node string) bool {
-	n := w.Node(node)
-	return n != nil && slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool {
-		return t.Key == v1alpha1.InterruptionTaint
-	})
+// hasToLeave reports whether a pod is lost in any case, because its node is about to go or its shared GPU has lost its holder.
+func (w *objects) hasToLeave(p *corev1.Pod) bool {
+	n := w.Node(p.Spec.NodeName)
+	isInterruption := func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint }
+	return n != nil && (n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, isInterruption)) || w.lostHolder[p.UID]
 }
 
 // checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted
@@ -221,7 +221,7 @@ func (w *objects) checkEviction(e plan.Evict) error {
 			switch {
 			case !evicted[p.UID]:
 				left++
-			case !w.isInterrupted(p.Spec.NodeName): // A pod on an interrupted node is lost in any case.
+			case !w.hasToLeave(p):
 				deleted++
 			}
 		}
@@ -504,7 +504,7 @@ func (w *objects) checkSharedGPUs() error {
 				Namespace: w.Config.LeaderElection.Namespace,
 				Name:      sharing.HolderConfig{}.Holder(group, "").Name,
 			}]
-			if holder == nil || holder.Spec.NodeName != p.Spec.NodeName || holder.DeletionTimestamp != nil {
+			if !w.lostHolder[p.UID] && (holder == nil || holder.Spec.NodeName != p.Spec.NodeName || holder.DeletionTimestamp != nil) {
 				errs = append(errs, fmt.Errorf("pod %s/%s shares GPU %s, which no pod holds on node %s",
 					p.Namespace, p.Name, group, p.Spec.NodeName))
 			}

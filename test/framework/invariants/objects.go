@@ -33,6 +33,8 @@ type objects struct {
 	owners      map[types.UID]metav1.Object // owners holds the owners whose labels name the queue of their pods.
 	controllers map[types.UID]types.UID     // The controller of each object that has one.
 
+	lostHolder map[types.UID]bool // See World.
+
 	// steps has the steps of the plan that is being applied, if there is one.
 	steps []plan.Step
 }
@@ -40,7 +42,7 @@ type objects struct {
 func (w *World) list() *objects {
 	all := &objects{w.World, map[types.NamespacedName]*corev1.Pod{}, map[types.NamespacedName]*rayv1.RayCluster{},
 		map[string]*queuev2.Queue{}, map[string]*v1alpha1.GPUNode{}, map[string]int{}, map[types.UID]metav1.Object{},
-		map[types.UID]types.UID{}, nil}
+		map[types.UID]types.UID{}, w.lostHolder, nil}
 	for _, o := range w.Objects.Objects() {
 		if controller := metav1.GetControllerOfNoCopy(o); controller != nil {
 			all.controllers[o.GetUID()] = controller.UID

@@ -24,6 +24,9 @@ type World struct {
 
 	Evictions map[string]int // Evictions counts the steps that evicted pods of each gang. The key is "kind/namespace/name".
 
+	// lostHolder has the pods that were sharing a GPU when DeleteGPUHolders deleted its holder.
+	lostHolder map[types.UID]bool
+
 	// lastPlan is the latest plan, which was made for lastObjects and lastGroups.
 	lastPlan    *plan.Plan
 	lastObjects []store.Object
@@ -31,7 +34,9 @@ type World struct {
 }
 
 // Check returns a World that checks the plans for a simulated cluster.
-func Check(w *simulate.World) *World { return &World{World: w, Evictions: map[string]int{}} }
+func Check(w *simulate.World) *World {
+	return &World{World: w, Evictions: map[string]int{}, lostHolder: map[types.UID]bool{}}
+}
 
 // Decide returns the plan for the current state.
 func (w *World) Decide() *plan.Plan {
