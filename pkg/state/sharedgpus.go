@@ -86,8 +86,8 @@ func (a *assumptions) gpuGroupsOf(p *pod) []string {
 // checkHolders compares the holders of shared GPUs on a node with the pods that share those GPUs.
 //
 // A holder normally requests nothing, because its GPU is charged to the sharing pods. If those are all gone, the holder still blocks the
-// whole GPU until it is deleted, so corrected contains it as a terminating pod with one GPU. unheld names the GPU groups that have lost
-// their holder, and starting names the groups whose holder is still being created.
+// whole GPU until it is deleted, so corrected contains it as a terminating pod with one GPU. unheld names the GPU groups whose holder
+// is terminating or gone, and starting names the groups whose holder is still being created.
 func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, starting []string) {
 	if !slices.ContainsFunc(pods,
 		func(p *snapshot.Pod) bool { return len(p.Sharing.Groups) > 0 || p.Sharing.HeldGroup != "" }) {
@@ -98,7 +98,7 @@ func checkHolders(pods []*snapshot.Pod) (corrected []*snapshot.Pod, unheld, star
 		for _, group := range p.Sharing.Groups {
 			used[group] = true
 		}
-		held[p.Sharing.HeldGroup] = true
+		held[p.Sharing.HeldGroup] = !p.Terminating
 	}
 	corrected = slices.Clone(pods)
 	for k, p := range pods {

@@ -69,7 +69,8 @@ type Node struct {
 
 	GPUMemory  int64    // GPUMemory is the memory of one GPU in bytes, or 0 if it is unknown.
 	HasMIG     bool     // HasMIG is true if Allocatable counts slices of MIG devices as GPUs.
-	UnheldGPUs []string // UnheldGPUs names the shared GPUs whose holder pod is gone, so that the kubelet may allocate them to other pods.
+	// UnheldGPUs names the shared GPUs whose holder pod is terminating or gone, so that the kubelet may allocate them to other pods.
+	UnheldGPUs []string
 
 	// Slices holds the devices that DRA drivers announce. The objects must not be modified.
 	Slices []*resourcev1.ResourceSlice
