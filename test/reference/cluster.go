@@ -244,7 +244,7 @@ func (c *cluster) readPods() {
 			continue
 		}
 		p := c.newPod(object)
-		if object.DeletionTimestamp != nil || isHolder {
+		if object.DeletionTimestamp != nil || isHolder || c.isOfSuspendedJob(object) {
 			c.terminating = c.terminating.plus(p.needs)
 			if p.node = c.node(object.Spec.NodeName); p.node != nil {
 				c.terminatingPods = append(c.terminatingPods, p)

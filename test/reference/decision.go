@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	policyv1 "k8s.io/api/policy/v1"
 
@@ -20,6 +21,8 @@ type decision struct {
 	// evictions has only the evictions that are made for another gang. leaving has the pods of all evictions.
 	evictions []eviction
 	leaving   []*pod
+	// leftovers has the pods of finished workloads that are evicted for each gang.
+	leftovers map[*gang][]*pod
 	// restarting has the gangs that are evicted in order to start again elsewhere.
 	restarting []*gang
 	// bound has the pods that the plan binds.
@@ -36,7 +39,7 @@ type eviction struct {
 }
 
 func newDecision(c *cluster, p *plan.Plan) *decision {
-	d := &decision{cluster: c, plan: p}
+	d := &decision{cluster: c, plan: p, leftovers: map[*gang][]*pod{}}
 	for _, step := range p.Steps {
 		switch s := step.(type) {
 		case plan.Evict:
@@ -59,7 +62,7 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 		case plan.Bind:
 			for _, a := range s.Assignments {
 				if pod := c.pendingPod(a.UID); pod != nil {
-					d.bound = append(d.bound, assignment{pod: pod, node: c.node(a.Node)})
+					d.bound = append(d.bound, assignment{pod, c.node(a.Node), strings.Join(a.GPUGroups, ",")})
 				}
 			}
 		}
@@ -75,6 +78,8 @@ func (d *decision) addEviction(of snapshot.ObjectRef, refs []plan.PodRef, reloca
 	for _, b := range beneficiaries {
 		if g, beneficiary := d.gang(of), d.gang(b); len(pods) > 0 && g != nil && beneficiary != nil {
 			d.evictions = append(d.evictions, eviction{victim{g, pods}, beneficiary, relocates, len(beneficiaries) > 1})
+		} else if g == nil {
+			d.leftovers[beneficiary] = append(d.leftovers[beneficiary], pods...)
 		}
 	}
 }
@@ -86,7 +91,8 @@ func (d *decision) isHolding(g *gang) bool {
 		return false
 	}
 	awaitsTerminating := status.Reason == plan.WaitingForQuota && status.Obstacle.Limit.Queue == ""
-	return awaitsTerminating || slices.Contains([]plan.Reason{
+	keepsPlace := status.Reason == plan.BindRejected && len(g.running()) > 0
+	return awaitsTerminating || keepsPlace || slices.Contains([]plan.Reason{
 		plan.Running, plan.GangIncomplete, plan.WaitingForPreemption, plan.WaitingForNodes, plan.WaitingForVolumes,
 	}, status.Reason) || slices.ContainsFunc(d.plan.Reservations, func(r plan.Reservation) bool { return g.is(r.Gang) })
 }
@@ -95,10 +101,12 @@ func (d *decision) isHolding(g *gang) bool {
 // many elastic pods it holds capacity for, so all of them count. This can only make the reference find fewer faults.
 //
 // Gangs get capacity one after the other. A gang that starts chooses its nodes without considering the gangs behind it, just as if it had
-// arrived a second earlier. The pods that the plan binds therefore keep their nodes, and only waiting pods may be rearranged.
+// arrived a second earlier. The pods that the plan binds therefore keep their nodes and shared GPUs, and only waiting pods may be rearranged.
 func (d *decision) everythingHeld() question {
-	q := question{staying: without(d.running, d.leaving)}
-	q.allows = func(p *pod, n *node) bool { return cmp.Or(d.nodeOf(p), n) == n && !n.booting }
+	q := question{staying: without(d.running, d.leaving), chosenGPUs: d.bound}
+	q.allows = func(p *pod, n *node) bool {
+		return n == d.nodeOf(p) || d.nodeOf(p) == nil && !n.booting && !d.awaitsBind(n, p.role.gang)
+	}
 	for _, g := range d.gangs {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
 		if d.isHolding(g) && !isVictim {
@@ -252,10 +260,23 @@ func (d *decision) isKeptForAnother(n *node, g *gang) bool {
 		if other == nil || other == g || d.isHolding(other) {
 			return false
 		}
-		return !o.VictimsEvictedAt.IsZero() || slices.ContainsFunc(s.CapacityRequests, func(r *snapshot.CapacityRequest) bool {
-			return r.Gang == o.ID && slices.ContainsFunc(r.Nodes, func(part snapshot.RequestedNodes) bool {
-				return slices.Contains(part.Instances, n.instance.ID)
-			})
+		return !o.VictimsEvictedAt.IsZero() || hasBought(s, o, n)
+	})
+}
+
+// awaitsBind reports whether a node was bought for another gang that is pausing after a refused bind. The whole node is kept for that gang.
+func (d *decision) awaitsBind(n *node, g *gang) bool {
+	s := d.world.Decided()
+	return n.instance != nil && slices.ContainsFunc(s.Gangs, func(o *snapshot.Gang) bool {
+		return s.Now.Before(o.StartBackoffUntil) && !g.is(o.Ref()) && hasBought(s, o, n)
+	})
+}
+
+// hasBought reports whether a node belongs to an open request of a gang.
+func hasBought(s *snapshot.Snapshot, g *snapshot.Gang, n *node) bool {
+	return slices.ContainsFunc(s.CapacityRequests, func(r *snapshot.CapacityRequest) bool {
+		return r.Gang == g.ID && slices.ContainsFunc(r.Nodes, func(part snapshot.RequestedNodes) bool {
+			return slices.Contains(part.Instances, n.instance.ID)
 		})
 	})
 }
@@ -354,13 +375,19 @@ func (d *decision) checkBinds() {
 			}
 			// A gang prefers a single zone, and a pod without GPUs should not move to another GPU node.
 			isAsGood := n.zone() == a.node.zone() && (p.needs.gpu > 0 || n.capacity.gpu == 0)
-			return n != a.node && !n.booting && !n.isBilled() && isAsGood
+			return n != a.node && !n.booting && !n.isBilled() && isAsGood && !d.hasRefusedBind(n) && !d.awaitsBind(n, p.role.gang)
 		}
 		if p, ok := d.place(q); ok {
 			d.violated(NoWaste, "a billed node is used before capacity that is paid for",
 				"%s could stay empty: %s", a.node.name(), p)
 		}
 	}
+}
+
+// hasRefusedBind reports whether the API server has recently rejected a binding to a node, so that any other node is better.
+func (d *decision) hasRefusedBind(n *node) bool {
+	seen := d.world.Decided().Node(n.name())
+	return seen != nil && seen.RefusedBind
 }
 
 // couldBeTerminated reports whether a node is billed, empty and not needed for a minimum, a buffer or an open request.

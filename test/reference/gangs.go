@@ -27,6 +27,8 @@ type gang struct {
 	preemptible bool
 	// runtime is the runtime that the gang's owner has declared, or 0 if there is none.
 	runtime time.Duration
+	// cannotSuspend is true for a RayJob that KubeRay refuses to suspend, because it does not shut its cluster down in the end.
+	cannotSuspend bool
 
 	roles   []*role
 	domains []domain

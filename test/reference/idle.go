@@ -47,7 +47,7 @@ func (c *cluster) idlePolicyOf(g *gang) v1alpha1.IdlePolicy {
 
 // staysIdle reports whether a gang is denied more workers, because Ray has no work for them.
 func (c *cluster) staysIdle(g *gang) bool {
-	return g.kind == "RayCluster" && c.activityOf(g.name).RayIsIdle && c.idlePolicyOf(g).Action != v1alpha1.IdleReport
+	return strings.HasPrefix(g.kind, "Ray") && c.activityOf(g.name).RayIsIdle && c.idlePolicyOf(g).Action != v1alpha1.IdleReport
 }
 
 // isReclaimable reports whether a gang has been idle for long enough to lose its GPUs. Only the head can tell that a Ray cluster is idle.
@@ -60,11 +60,28 @@ func (c *cluster) isReclaimable(g *gang) bool {
 // idleVictims returns the idle gangs whose capacity a gang can have if it needs GPUs.
 func (c *cluster) idleVictims(g *gang) (victims []victim) {
 	for _, other := range c.gangs {
-		if other != g && c.isReclaimable(other) && !c.mayBeProtected(other) {
+		if other != g && c.isReclaimable(other) && !other.cannotSuspend && !c.mayBeProtected(other) {
 			victims = append(victims, victim{other, other.running()})
 		}
 	}
 	return victims
+}
+
+// withIdleVictims returns a way to place the pods of a question that takes the capacity of all idle gangs. The gang may also evict whatever
+// it is entitled to both with and without them.
+func (c *cluster) withIdleVictims(g *gang, q question) (way, bool) {
+	idle := c.idleVictims(g)
+	if len(idle) == 0 {
+		return way{}, false
+	}
+	after := *c
+	after.running = without(c.running, podsOf(idle))
+	sets := after.victimSets(g, q.pods, func(other *gang) bool { return !c.isReclaimable(other) })
+	sets = slices.DeleteFunc(sets, func(set []victim) bool { return !c.mayEvict(g, q.pods, set) })
+	for k := range sets {
+		sets[k] = slices.Concat(idle, sets[k])
+	}
+	return c.withEvictions(q, sets)
 }
 
 // checkReclaims reports a violation for each step that takes GPUs away because of idleness or runtime although the policy does not allow
@@ -106,7 +123,7 @@ func (c *cluster) hasRunTooLong(g *gang) bool {
 
 // checkIsReclaimed reports a violation if a gang in a world at rest still has idle GPUs, although its queue's policy always reclaims them.
 func (c *cluster) checkIsReclaimed(g *gang) {
-	if c.isReclaimable(g) && c.idlePolicyOf(g).Action == v1alpha1.IdleReclaim {
+	if c.isReclaimable(g) && !g.cannotSuspend && c.idlePolicyOf(g).Action == v1alpha1.IdleReclaim {
 		c.violated(NoWaste, "idle GPUs are not reclaimed", "%s keeps %s", g, podNames(g.running()))
 	}
 }

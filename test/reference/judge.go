@@ -231,7 +231,7 @@ func (c *cluster) checkStarts(g *gang) {
 	}
 	w, ok := c.withEvictions(q, c.victimSets(g, q.pods, everyone))
 	if !ok && sum(q.pods).gpu > 0 {
-		w, ok = c.withEvictions(q, [][]victim{c.idleVictims(g)})
+		w, ok = c.withIdleVictims(g, q)
 	}
 	if !ok && len(g.running()) > 0 {
 		rule = "a gang could restart elsewhere"

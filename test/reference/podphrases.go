@@ -39,8 +39,7 @@ var podPhrases = []phrase{
 		isOneOf(s, 1, needs...)
 	}),
 	newPhrase("its victims", `evicting <n> pods? of`, func(s statement) {
-		var evicted []*pod
-		isShared := false
+		evicted, isShared := slices.Clone(s.leftovers[s.gang]), false
 		for _, e := range s.evictions {
 			if e.beneficiary == s.gang {
 				evicted, isShared = append(evicted, e.pods...), isShared || e.isShared

@@ -18,6 +18,8 @@ type question struct {
 
 	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
 	allows func(*pod, *node) bool
+	// chosenGPUs has the shared GPUs that some pods must take if they go to the same node.
+	chosenGPUs placement
 	// buyer is the gang within whose limits nodes may be bought. If it is nil, no nodes may be bought.
 	buyer *gang
 	// liftsGates places pods as if their scheduling gates had been removed.
@@ -294,11 +296,13 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 		}
 		return []string{""}
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return shared[name]+p.needs.gpu > wholeGPU })
-	if free >= wholeGPU {
-		names = append(names, fmt.Sprint("new-", len(shared)))
+	names = append(names, fmt.Sprint("new-", len(shared)))
+	if k := slices.IndexFunc(s.chosenGPUs, func(a assignment) bool { return a.pod == p && a.node == n }); k >= 0 {
+		names = []string{s.chosenGPUs[k].sharedGPU}
 	}
-	return names
+	return slices.DeleteFunc(names, func(name string) bool {
+		return shared[name]+p.needs.gpu > wholeGPU || shared[name] == 0 && free < wholeGPU
+	})
 }
 
 // keepsDomains reports whether placing a pod on a node satisfies its own gang's constraints, and keeps it out of the exclusive domains of

@@ -49,9 +49,11 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 		case *batchv1.Job:
 			c.readJob(o)
 		case *rayv1.RayCluster:
-			if !ptr.Deref(o.Spec.Suspend, false) || o.Annotations[v1alpha1.SuspensionAnnotation] == "preempted" {
-				c.readRayCluster(o) // Any other suspended cluster waits for its user to resume it.
+			if !waitsForUser(o, ptr.Deref(o.Spec.Suspend, false)) {
+				c.readRayCluster(o, o)
 			}
+		case *rayv1.RayJob:
+			c.readRayJob(o)
 		case *unstructured.Unstructured:
 			err = c.readManifest(o, manifests)
 		default:
@@ -126,9 +128,32 @@ func (c *cluster) readJob(j *batchv1.Job) {
 	c.addRole(c.addGang(j), j, "pod", j.Spec.Template, number(j.Annotations[minMemberAnnotation], 1), int(ptr.Deref(j.Spec.Parallelism, 1)))
 }
 
-func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
-	g := c.addGang(rc)
-	c.roleFinders[rc.UID] = g.byLabel("ray.io/group")
+// waitsForUser reports whether a workload is suspended, and capmgr will not resume it.
+func waitsForUser(o metav1.Object, isSuspended bool) bool {
+	return isSuspended && o.GetAnnotations()[v1alpha1.SuspensionAnnotation] != "preempted"
+}
+
+// readRayJob reads the job's RayCluster. While the job has none, it reads the one that KubeRay will create.
+func (c *cluster) readRayJob(j *rayv1.RayJob) {
+	if rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) || waitsForUser(j, j.Spec.Suspend) {
+		return
+	}
+	rc := store.Get[*rayv1.RayCluster](c.world.Objects, j.Namespace, j.Status.RayClusterName)
+	g := c.readRayCluster(j, cmp.Or(rc, &rayv1.RayCluster{ObjectMeta: j.ObjectMeta, Spec: *j.Spec.RayClusterSpec}))
+	g.cannotSuspend = !j.Spec.ShutdownAfterJobFinishes
+}
+
+// isOfSuspendedJob reports whether a pod is about to be deleted, because KubeRay has shut down the cluster of a suspended RayJob.
+func (c *cluster) isOfSuspendedJob(p *corev1.Pod) bool {
+	return slices.ContainsFunc(store.List[*rayv1.RayJob](c.world.Objects), func(j *rayv1.RayJob) bool {
+		return j.Spec.Suspend && strings.HasPrefix(p.Labels["ray.io/cluster"], j.Name+"-")
+	})
+}
+
+// readRayCluster adds the gang of a RayCluster. The owner is its RayJob, or else the RayCluster itself.
+func (c *cluster) readRayCluster(owner store.Object, rc *rayv1.RayCluster) *gang {
+	g := c.addGang(owner)
+	c.roleFinders[owner.GetUID()] = g.byLabel("ray.io/group")
 	head := rc.Spec.HeadGroupSpec.Template.DeepCopy()
 	if ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) { // KubeRay adds this container.
 		requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("500m"), corev1.ResourceMemory: resource.MustParse("512Mi")}
@@ -151,6 +176,7 @@ func (c *cluster) readRayCluster(rc *rayv1.RayCluster) {
 		}
 		c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts).unit = hosts
 	}
+	return g
 }
 
 // operatorSpec has the relevant fields of all workload kinds that have no Go type.
