@@ -131,9 +131,12 @@ func (d *decision) holdRoom(item *queue.Item) bool {
 	if len(room.Freed)+len(room.Kept) == 0 {
 		return false
 	}
+	held := d.room[item.Gang]
+	d.journal.Record(func() { d.room[item.Gang] = held })
 	for _, n := range d.snapshot.Nodes {
 		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && (room.Freed[n.InstanceID] || room.Kept[n.InstanceID]) {
 			d.nodes.Reserve(node, cluster.Reservation{Gang: item.Gang})
+			d.room[item.Gang] = append(d.room[item.Gang], node)
 		}
 	}
 	if before := d.exchanging; len(room.Freed) > 0 && !room.IsDoubtful {
@@ -142,6 +145,15 @@ func (d *decision) holdRoom(item *queue.Item) bool {
 		return true
 	}
 	return false
+}
+
+// releaseRoom ends the reservations that holdRoom has made for a gang. Once its pods have a place, other gangs may use what they leave free.
+func (d *decision) releaseRoom(g *gang.Info) {
+	if held := d.room[g]; len(held) > 0 {
+		d.nodes.Unreserve(slices.DeleteFunc(slices.Clone(held), func(n *cluster.Node) bool { return n.Reservation == nil })...)
+		d.room[g] = nil
+		d.journal.Record(func() { d.room[g] = held })
+	}
 }
 
 // spoilsExchange reports whether the nodes that a gang has just added to its purchase take the room that is being made for another gang.
