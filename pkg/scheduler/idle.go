@@ -40,6 +40,18 @@ func (d *decision) evictIdle(beneficiary *gang.Info) (victims []*preempt.Victim)
 	return victims
 }
 
+// findVictims searches for the work that a preemptor has to stop if it also gets the GPUs of idle gangs. The case in which the idle gangs
+// alone are enough is left to evictingFinished.
+func (d *decision) findVictims(p preempt.Preemptor) ([]*preempt.Victim, *preempt.Protection, error) {
+	if len(d.reclaimable) == 0 || p.Request.MilliGPU == 0 {
+		return d.preemption.Evict(p)
+	}
+	checkpoint := d.journal.Checkpoint()
+	idle := d.evictIdle(p.Gang)
+	d.journal.Rollback(checkpoint)
+	return d.preemption.EvictBeside(p, idle)
+}
+
 // suspensionOfIdle returns the step that suspends an idle gang for another gang. The pods are not evicted, so that the executor can still
 // leave the gang alone if it has received work in the meantime.
 func suspensionOfIdle(e facts.Eviction) plan.Suspend {

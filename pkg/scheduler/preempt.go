@@ -56,7 +56,7 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 	var protected *preempt.Protection
 	if victims == nil && err == nil {
 		p.Relocate = false
-		victims, protected, err = d.preemption.Evict(p)
+		victims, protected, err = d.findVictims(p)
 	}
 	switch {
 	case err != nil:
@@ -100,7 +100,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 // awaitToEvict holds the capacity and the quota of pods that have already bought their nodes, and will evict when these are usable.
 // Otherwise, the next gang would count on the same victims, and buy nodes as well.
 func (d *decision) awaitToEvict(item *queue.Item) facts.Result {
-	victims, _, err := d.preemption.Evict(preemptorOf(item, cluster.Search{UpTo: cluster.Booting}))
+	victims, _, err := d.findVictims(preemptorOf(item, cluster.Search{UpTo: cluster.Booting}))
 	switch {
 	case err != nil:
 		return failure(err)
@@ -121,7 +121,7 @@ func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item) (victims
 	search := func() {
 		d.journal.Rollback(checkpoint)
 		err = p.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
-			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
+			victims, _, err = d.findVictims(preemptorOf(item, s))
 			return victims != nil, err
 		})
 	}
