@@ -101,9 +101,9 @@ func (d *decision) holdForRelocated() {
 }
 
 // holdStandIns lets the decision move the placed pods that stand in for the replacements of a gang. The domains of a gang are not chosen
-// again while its old pods may still tie it to one.
+// again while it has running pods, which tie it to one.
 func (d *decision) holdStandIns(g *gang.Info, placed []*snapshot.Pod) {
-	if len(placed) > 0 && g != nil && !g.RequiresDomain() {
+	if len(placed) > 0 && g != nil && (!g.RequiresDomain() || len(g.Running) == 0) {
 		d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: cluster.Terminating, standsIn: true})
 	}
 }
