@@ -70,12 +70,29 @@ func reservedCapacity(_ *scene, g *sceneGroup, d dice) bool {
 	return true
 }
 
+// karpenter lets a NodePool provide the nodes of a group. Karpenter deletes the first node, if the group starts with one.
+func karpenter(s *scene, g *sceneGroup, d dice) bool {
+	if g.cloud["reserved"] != nil { // This provider does not use reservations.
+		return false
+	}
+	delete(g.config, "aws")
+	g.config["provider"], g.config["instanceType"], g.config["karpenter"] = "karpenter", g.instanceType, object{"nodePool": g.name}
+	if name, at := g.nodeName(0), drawMoment(d); s.reserveForFault(name) {
+		s.at(at, "node-deleting %s", name)
+		s.at(at+2*time.Minute, "node-gone %s", name)
+	}
+	return true
+}
+
 // spot makes a group Spot capacity, and interrupts its first node, if it starts with one, with the two minutes' notice of EC2.
 func spot(s *scene, g *sceneGroup, d dice) bool {
 	if g.cloud["reserved"] != nil { // EC2 has no reservations for Spot instances.
 		return false
 	}
 	g.cloud["spot"] = true
+	if pool, ok := g.config["karpenter"].(object); ok {
+		pool["capacityType"] = v1alpha1.CapacityTypeSpot
+	}
 	if name, at := g.nodeName(0), drawMoment(d); s.reserveForFault(name) {
 		s.at(at, "interrupt %s", name)
 		s.at(at+2*time.Minute, "node-gone %s", name)
@@ -183,6 +200,14 @@ func lostNode(s *scene, name string, d dice) bool {
 		at, end = at+drawDelay(d), oneOf(d, "recover", "node-gone")
 	}
 	s.at(at, "%s %s", end, name)
+	return true
+}
+
+// refusedBinds lets an admission policy reject all bindings to a node for a while.
+func refusedBinds(s *scene, name string, d dice) bool {
+	from := oneOf(d, 0, oneOf(d, arrivals...))
+	s.at(from, "refuse-binds %s", name)
+	s.at(from+drawDelay(d), "accept-binds %s", name)
 	return true
 }
 

@@ -81,7 +81,8 @@ type workload struct {
 
 // use applies a feature to one part of the cluster.
 type use struct {
-	feature int    // index in the table of features
+	feature int // index in the table of features
+	name    Feature
 	target  string // The name of the part is empty if the feature applies to the whole cluster.
 	seed    uint64 // It decides the details, so that they stay the same while the cluster shrinks.
 }
@@ -90,7 +91,7 @@ type use struct {
 func (c *Cluster) Features() []Feature {
 	var names []Feature
 	for _, u := range c.uses {
-		names = append(names, features[u.feature].name)
+		names = append(names, u.name)
 	}
 	return slices.Compact(names)
 }

@@ -11,6 +11,7 @@ import (
 // These limits keep an exhaustive search fast.
 const (
 	maxInitialNodes = 6
+	maxGroups       = 3
 	maxWorkloads    = 6
 )
 
@@ -44,7 +45,7 @@ func Draw(seed uint64) *Cluster {
 	for index, f := range features {
 		if d := newDice(seed, string(f.name)); d.chance(probability) {
 			for _, target := range c.drawTargets(d, f) {
-				c.uses = append(c.uses, use{index, target, d.rand.Uint64()})
+				c.uses = append(c.uses, use{index, f.name, target, d.rand.Uint64()})
 			}
 		}
 	}
@@ -162,6 +163,18 @@ func (c *Cluster) groupNames(d dice) []string {
 	var names []string
 	for _, g := range c.groups {
 		names = append(names, g.name)
+	}
+	return names
+}
+
+// groupsWithoutReservation returns the names of the node groups that have no reserved capacity. If there are none, it adds one.
+func (c *Cluster) groupsWithoutReservation(d dice) []string {
+	names := slices.DeleteFunc(c.groupNames(d), func(name string) bool {
+		return slices.ContainsFunc(c.uses, func(u use) bool { return u.name == "reserved-capacity" && u.target == name })
+	})
+	if len(names) == 0 && len(c.groups) < maxGroups {
+		c.addGroup(d)
+		return []string{c.groups[len(c.groups)-1].name}
 	}
 	return names
 }

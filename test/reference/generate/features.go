@@ -8,7 +8,8 @@ type Feature string
 // features has everything that the generator draws. Features are applied in this order, so those that add roles come
 // before those that constrain them. Zones, racks, quotas and priorities are not here, because every cluster has them.
 var features = []feature{
-	// The roles of a gang.
+	// The owner of a gang, and its roles.
+	onWorkload("ray-job", rayJob, rayCluster),
 	onWorkload("unequal-roles", unequalRoles, kindsWithLeader...),
 	onWorkload("later-roles", laterRoles, mpiJob, jobSet, leaderWorkerSet),
 	onWorkload("multi-host-replicas", multiHostReplicas, rayCluster),
@@ -51,6 +52,7 @@ var features = []feature{
 	onGroup("group-in-two-zones", groupInTwoZones),
 	onGroup("dra", dra),
 	onGroup("reserved-capacity", reservedCapacity),
+	onGroup("karpenter", karpenter).among((*Cluster).groupsWithoutReservation),
 	onGroup("spot", spot),
 	onGroup("warm-minimum", warmMinimum),
 	onGroup("buffer", buffer),
@@ -67,6 +69,8 @@ var features = []feature{
 	onGroup("cloud-refusal", cloudRefusal),
 	onGroup("slow-boot", slowBoot),
 	onNode("lost-node", lostNode),
+	onNode("refused-binds", refusedBinds),
+	onWorkload("lost-gpu-holders", lostGPUHolders, allKinds...),
 	onCluster("pods-one-by-one", podsOneByOne),
 	onCluster("restart", restart),
 }
@@ -93,6 +97,12 @@ type feature struct {
 	candidates func(*Cluster, dice) []string
 	// apply gives the feature to one part. If that is not possible, it changes nothing and returns false.
 	apply func(s *scene, target string, d dice) bool
+}
+
+// among returns the same feature with other candidates.
+func (f feature) among(candidates func(*Cluster, dice) []string) feature {
+	f.candidates = candidates
+	return f
 }
 
 // change gives a feature to a part of a scene, as feature.apply does.

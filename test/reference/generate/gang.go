@@ -32,6 +32,8 @@ type gang struct {
 	staged      bool // One role is created only when the other one is ready.
 	autoscaling bool // Ray's autoscaler sets the replicas.
 
+	rayJob object // If a RayJob creates the RayCluster, this is the rest of the job's spec.
+
 	lastEvent time.Duration
 }
 
@@ -77,7 +79,15 @@ func (g *gang) roles() []*role {
 }
 
 // ref returns the name by which events refer to the workload.
-func (g *gang) ref() string { return strings.ToLower(string(g.kind)) + "/" + g.name }
+func (g *gang) ref() string { return strings.ToLower(string(g.ownerKind())) + "/" + g.name }
+
+// ownerKind returns the kind of the object that a user would create.
+func (g *gang) ownerKind() kind {
+	if g.rayJob != nil {
+		return "RayJob"
+	}
+	return g.kind
+}
 
 // nextEvent returns a time after all events of the gang so far.
 func (g *gang) nextEvent(d dice) time.Duration {
@@ -105,6 +115,9 @@ func (g *gang) manifest() object {
 		apiVersion, spec = "batch/v1", g.jobSpec(w)
 	case rayCluster:
 		apiVersion, spec = "ray.io/v1", g.rayClusterSpec()
+		if g.rayJob != nil {
+			g.rayJob["rayClusterSpec"], spec = spec, g.rayJob
+		}
 	case pyTorchJob:
 		apiVersion, spec = "kubeflow.org/v1", g.pyTorchJobSpec()
 	case mpiJob:
@@ -118,7 +131,7 @@ func (g *gang) manifest() object {
 	if len(annotations) > 0 {
 		metadata["annotations"] = annotations
 	}
-	return object{"apiVersion": apiVersion, "kind": g.kind, "metadata": metadata, "spec": spec}
+	return object{"apiVersion": apiVersion, "kind": g.ownerKind(), "metadata": metadata, "spec": spec}
 }
 
 func (g *gang) template(r *role) corev1.PodTemplateSpec {

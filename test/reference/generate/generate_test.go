@@ -103,7 +103,7 @@ func TestFeaturesChangeTheFile(t *testing.T) {
 			with, without := c.clone(), c.clone()
 			with.uses, without.uses = []use{u}, nil
 			if withoutComment(with) == withoutComment(without) {
-				t.Errorf("seed %d: %s changes nothing", seed, features[u.feature].name)
+				t.Errorf("seed %d: %s changes nothing", seed, u.name)
 			}
 		}
 	}

@@ -12,6 +12,13 @@ import (
 
 const gpuFractionAnnotation = "gpu-fraction"
 
+// rayJob lets a RayJob create the RayCluster. KubeRay can suspend the job only if it shuts its cluster down in the end.
+func rayJob(s *scene, g *gang, d dice) bool {
+	g.rayJob = object{"entrypoint": "python train.py", "submissionMode": "HTTPMode", "shutdownAfterJobFinishes": d.chance(0.7)}
+	s.setup = append(s.setup, "submit-jobs")
+	return true
+}
+
 // unequalRoles makes the leader larger than the workers in at least one resource, or smaller.
 func unequalRoles(_ *scene, g *gang, d dice) bool {
 	leader, worker := g.leader, g.worker()
@@ -77,6 +84,15 @@ func sharedGPUs(_ *scene, g *gang, d dice) bool {
 	return true
 }
 
+// lostGPUHolders lets a workload share GPUs, and later deletes the pods that hold the shared GPUs of all workloads.
+func lostGPUHolders(s *scene, g *gang, d dice) bool {
+	if len(g.worker().spec.ResourceClaims) > 0 { // A pod cannot both claim a GPU and share one.
+		return false
+	}
+	s.at(g.arrival+drawDelay(d), "delete-holders")
+	return sharedGPUs(s, g, d)
+}
+
 // deviceClaims lets one role ask for its GPUs with a ResourceClaim. It also installs the DRA driver in a node group, if
 // one has GPUs, because no other node can serve the claim.
 func deviceClaims(s *scene, g *gang, d dice) bool {
@@ -137,14 +153,10 @@ func schedulingGates(s *scene, g *gang, d dice) bool {
 	return true
 }
 
-// resizeInPlace gives more CPUs to a Pod or to a Ray head, whose names are known in advance.
+// resizeInPlace gives more CPUs to a Pod or to a Ray head.
 func resizeInPlace(s *scene, g *gang, d dice) bool {
-	name := g.name
-	if g.kind == rayCluster {
-		name += "-head"
-	}
 	at := g.nextEvent(d) + oneOf(d, 0, time.Hour, 5*time.Hour) // By then, other work may have filled the queue.
-	s.at(at, "resize pod/%s cpu=%d", name, g.roles()[0].cpus+d.between(1, 3))
+	s.at(at, "resize %s cpu=%d", g.ref(), g.roles()[0].cpus+d.between(1, 3))
 	return true
 }
 
