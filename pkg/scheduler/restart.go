@@ -99,9 +99,9 @@ func (d *decision) hasBoughtForRestart(g *gang.Info) bool {
 }
 
 // restartOnPurchase restarts a gang whose new nodes are usable, but are not where its running pods are. It reports whether it did so. A gang
-// that only has to evict other work for the rest of its missing pods is not restarted.
+// that only has to evict other work for the rest of its missing pods is not restarted, and neither is a gang that lacks only elastic pods.
 func (d *decision) restartOnPurchase(missing *queue.Item) bool {
 	g := missing.Gang
-	return g.WasComplete && !g.HasMinimum && !g.Finishing && len(g.Running) > 0 && g.BelowMinimumGrace >= 0 &&
+	return g.WasComplete && missing.Unit == nil && !g.Finishing && len(g.Running) > 0 && g.BelowMinimumGrace >= 0 &&
 		!d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace)) && !d.getsRoom(missing) && d.restart(d.outcome(g), false)
 }
