@@ -54,6 +54,8 @@ type pod struct {
 	// sharesGPU is true if needs.gpu is a fraction of one GPU. If the pod is running, sharedGPU names that GPU.
 	sharesGPU bool
 	sharedGPU string
+	// lostHolder is true if the holder of that GPU is terminating or gone, so that no other pod may join it.
+	lostHolder bool
 	// claimsGPUs is true if the pod gets its GPUs through a ResourceClaim.
 	claimsGPUs bool
 
@@ -244,6 +246,7 @@ func (c *cluster) readPods() {
 			continue
 		}
 		p := c.newPod(object)
+		p.lostHolder = p.sharedGPU != "" && !c.isHeld(p.sharedGPU)
 		if object.DeletionTimestamp != nil || isHolder || c.isOfSuspendedJob(object) {
 			c.terminating = c.terminating.plus(p.needs)
 			if p.node = c.node(object.Spec.NodeName); p.node != nil {
@@ -267,6 +270,13 @@ func (c *cluster) readPods() {
 			p.role.pending = append(p.role.pending, p)
 		}
 	}
+}
+
+// isHeld reports whether a shared GPU has a holder that is not terminating.
+func (c *cluster) isHeld(gpu string) bool {
+	return slices.ContainsFunc(c.world.Pods(), func(p *corev1.Pod) bool {
+		return p.Namespace == c.world.Config.LeaderElection.Namespace && p.Labels[v1alpha1.GPUGroupLabel] == gpu && p.DeletionTimestamp == nil
+	})
 }
 
 // isShared reports whether a shared GPU is used by a pod that has neither succeeded nor been deleted.

@@ -191,7 +191,8 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 		for _, a := range own {
 			used += a.pod.needs.gpu
 		}
-		if len(work) == 0 {
+		// A node that is empty at the time of the purchase stays charged in full, unless one of its GPUs gets work.
+		if !slices.ContainsFunc(work, func(a assignment) bool { return a.pod.node != nil || a.pod.needs.gpu > 0 }) {
 			used = n.capacity.gpu
 		}
 		if gpus += used; c.isHopeful && n.capacity.gpu > 0 {

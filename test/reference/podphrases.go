@@ -62,7 +62,12 @@ var podPhrases = []phrase{
 	}),
 	newPhrase("its evicted pods", `<n> of its <n> pods are being evicted`, func(s statement) {
 		running := s.gang.running()
-		isOneOf(s, 1, len(running)-len(without(running, s.leaving)))
+		leaving := without(running, without(running, s.leaving))
+		// The other hosts of an interrupted replica are removed by a resize, and not evicted for the reason that the status gives.
+		evicted := slices.DeleteFunc(slices.Clone(leaving), func(p *pod) bool {
+			return p.role.unit > 1 && !p.lostHolder && s.world.Decided().Node(p.node.name()).Interruption == ""
+		})
+		isOneOf(s, 1, len(leaving), len(evicted))
 		isOneOf(s, 2, len(running))
 	}),
 }

@@ -287,7 +287,9 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 			if shared[a.sharedGPU] == 0 {
 				free, names = free-wholeGPU, append(names, a.sharedGPU)
 			}
-			shared[a.sharedGPU] += a.pod.needs.gpu
+			if shared[a.sharedGPU] += a.pod.needs.gpu; a.pod.lostHolder && a.node == a.pod.node && a.sharedGPU == a.pod.sharedGPU {
+				shared[a.sharedGPU] = wholeGPU
+			}
 		}
 	}
 	if !p.sharesGPU {

@@ -53,10 +53,19 @@ func (w *World) Apply(p *plan.Plan) error {
 		errs = append(errs, w.list().checkQueueUsage(p))
 	}
 	errs = append(errs, w.ApplyWith(p, w.applyStep), w.list().checkNodes())
-	if current && slices.ContainsFunc(w.Skipped(), func(s string) bool { return strings.HasPrefix(s, "skipped") }) {
+	if current && slices.ContainsFunc(w.Skipped(), func(s string) bool { return strings.HasPrefix(s, "skipped") && !isOfSuspendedJob(s, p) }) {
 		errs = append(errs, fmt.Errorf("steps of a current plan were skipped: %v", w.Skipped()))
 	}
 	return errors.Join(errs...)
+}
+
+// isOfSuspendedJob reports whether a step was skipped because the same plan suspends a RayJob, whose cluster the simulated KubeRay deletes
+// at once.
+func isOfSuspendedJob(skipped string, p *plan.Plan) bool {
+	return strings.HasSuffix(skipped, "the RayCluster no longer exists") && slices.ContainsFunc(p.Steps, func(step plan.Step) bool {
+		s, _ := step.(plan.Suspend)
+		return s.Object.Kind == "RayJob" && strings.Contains(skipped, "raycluster/"+s.Object.Namespace+"/"+s.Object.Name+"-")
+	})
 }
 
 func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
