@@ -145,10 +145,11 @@ func (s *search) obstacle(p Preemptor) *Protection {
 
 // finish completes a placement of all pods, or rejects it.
 func (s *search) finish() (ok bool, err error) {
+	rights := s.rights()
 	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 {
 		return false, err
 	}
-	if ok = !s.isDisproportionate(); ok && s.Relocate {
+	if ok = (s.rights() == rights || s.keepsRights()) && !s.isDisproportionate(); ok && s.Relocate {
 		ok, err = s.placeVictims()
 	}
 	s.hasRegrets = s.hasRegrets || !ok

@@ -1,6 +1,7 @@
 package preempt
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/cluster"
@@ -68,6 +69,24 @@ func (s *search) spareUnneeded() error {
 		}
 	}
 	return nil
+}
+
+// keepsRights reports whether the preemptor may still evict its victims, although work in its own branch of the queue tree stays after all.
+// If it reclaimed with a quota that this work goes on using, its queue would be reclaimed from in turn, and so on without end.
+func (s *search) keepsRights() bool {
+	defer s.Journal.Rollback(s.Journal.Checkpoint())
+	for _, v := range s.victims {
+		s.Spare(v)
+	}
+	again := s.newSearch(s.Preemptor)
+	for _, v := range s.victims {
+		if !again.hasRight(v, s.Request) {
+			s.protected = cmp.Or(s.protected, again.protected)
+			return false
+		}
+		again.evict(v)
+	}
+	return true
 }
 
 // unusedOnVacatedNodes returns the capacity that the preemptor leaves unused on the nodes of its victims.
