@@ -133,6 +133,10 @@ func (d *decision) checkNecessary(e eviction) {
 	}
 	q := d.everythingHeld()
 	q.staying = append(q.staying, e.pods...)
+	allows := q.allows
+	q.allows = func(p *pod, n *node) bool {
+		return allows(p, n) && (p.role.gang != e.beneficiary || d.nodeOf(p) == n || !d.isKeptForAnother(n, e.beneficiary))
+	}
 	for _, other := range d.evictions {
 		if other.relocates && other.gang != e.gang {
 			q.pods = append(q.pods, other.pods...)

@@ -276,14 +276,18 @@ func (w *objects) checkLimits(b plan.Bind) error {
 func (w *objects) checkQueueUsage(p *plan.Plan) error {
 	var errs []error
 	for _, r := range p.Queues {
-		var used snapshot.Resources
+		// A manager that has just started cannot know that the pods of a deleted RayCluster belonged to a suspended RayJob.
+		var used, withOrphans snapshot.Resources
 		for _, pod := range w.pods {
-			if pod.Spec.NodeName != "" && !terminated(pod) && pod.DeletionTimestamp == nil && !w.isOfSuspendedJob(pod) &&
-				slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
+			if pod.Spec.NodeName == "" || terminated(pod) || pod.DeletionTimestamp != nil ||
+				!slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
+				continue
+			}
+			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfSuspendedJob(pod) {
 				used = used.Add(w.usageOf(pod))
 			}
 		}
-		if used != r.Allocated {
+		if r.Allocated != used && r.Allocated != withOrphans {
 			errs = append(errs, fmt.Errorf("usage of queue %s is %s in the plan, and %s by its pods",
 				r.Name, r.Allocated, used))
 		}
