@@ -141,6 +141,9 @@ func capacityOf(n *snapshot.Node) capacity {
 			c.shared = withPod(c.shared, p, p.Sharing.Groups, p.Request, 1)
 		}
 	}
+	for k := range c.shared {
+		c.shared[k].exists, c.shared[k].isUnheld = true, slices.Contains(n.UnheldGPUs, c.shared[k].group)
+	}
 	return c
 }
 

@@ -16,6 +16,8 @@ type sharedGPU struct {
 	used        int64  // This is in thousandths of the GPU.
 	terminating int64  // This is the part of used that belongs to terminating pods.
 	sharesSMs   bool   // This is the compute mode, which is the same for all pods on the GPU.
+	exists      bool   // The GPU was already shared before this decision.
+	isUnheld    bool   // The GPU has lost its holder, so no pod may join it.
 }
 
 // usedAt returns how many thousandths of the GPU are used. If soon is true, terminating pods are treated as already gone.
@@ -97,7 +99,11 @@ func (c *capacity) startedGPUs(p *snapshot.Pod, milliGPU int64, soon bool) (grou
 	part := partOf(p, milliGPU)
 	for _, g := range c.shared {
 		// Skip a GPU whose pods are all leaving, because it may have been vacated for a pod that needs the whole GPU.
-		if g.usedAt(true) > 0 && g.usedAt(soon)+part <= 1000 && g.sharesSMs == p.Sharing.SharesSMs {
+		if g.usedAt(true) == 0 || g.isUnheld || g.usedAt(soon)+part > 1000 || g.sharesSMs != p.Sharing.SharesSMs {
+			continue
+		}
+		// A GPU that this decision begins to share may be one that terminating pods still use.
+		if g.exists || c.wholeGPUs(soon) >= 0 {
 			fitting = append(fitting, g)
 		}
 	}
