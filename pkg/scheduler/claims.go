@@ -155,7 +155,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case d.purchases[g.ID] != nil && item.Unit == nil:
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.holdForPurchase)
 		default:
-			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitOwn)
+			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.useFree), d.awaitTerminating, d.awaitOwn)
 		}
 		if !result.Holds {
 			if c == planned && result.OverBudget == nil {
