@@ -133,6 +133,9 @@ func (d *decision) checkNecessary(e eviction) {
 	}
 	q := d.everythingHeld()
 	q.staying = append(q.staying, e.pods...)
+	if d.isPausing(e.gang) { // A partly bound gang could not stay without the place that is kept for its other pods.
+		q.pods = append(q.pods, e.gang.missing()...)
+	}
 	allows := q.allows
 	q.allows = func(p *pod, n *node) bool {
 		return allows(p, n) && (p.role.gang != e.beneficiary || d.nodeOf(p) == n || !d.isKeptForAnother(n, e.beneficiary))
@@ -178,7 +181,8 @@ func (d *decision) checkCouldStay(g *gang) {
 	q := others.everythingHeld()
 	q.staying, q.pods = append(q.staying, g.running()...), append(q.pods, g.missing()...)
 	for _, other := range d.evictions {
-		if other.relocates {
+		// A resize does not say whether the workers are only moved. They may be if the gang has no right to preempt them.
+		if other.relocates || len(other.pods) < len(other.gang.running()) && !d.mayEvict(g, g.missing(), []victim{other.victim}) {
 			q.pods = append(q.pods, other.pods...)
 		}
 	}
@@ -266,6 +270,12 @@ func (d *decision) isKeptForAnother(n *node, g *gang) bool {
 		}
 		return !o.VictimsEvictedAt.IsZero() || hasBought(s, o, n)
 	})
+}
+
+// isPausing reports whether a gang is waiting after a refused bind.
+func (d *decision) isPausing(g *gang) bool {
+	s := d.world.Decided()
+	return slices.ContainsFunc(s.Gangs, func(o *snapshot.Gang) bool { return g.is(o.Ref()) && s.Now.Before(o.StartBackoffUntil) })
 }
 
 // awaitsBind reports whether a node was bought for another gang that is pausing after a refused bind. The whole node is kept for that gang.
