@@ -122,7 +122,8 @@ func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
 
 // roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or as in buyToEvict.
 func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
-	if r.Unavailable != nil {
+	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
+	if r.Unavailable != nil && d.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
 		if room, ok = d.trialPurchase(r.Item.Gang).MakeRoom(r.Item.Pods, empty); ok {
 			return room, true
 		}
