@@ -181,7 +181,9 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 // capacity, the gang would lose its bound pods as well.
 func (d *decision) keepPlace(item *queue.Item, blocked *facts.Result) {
 	if blocked.Cause == facts.StartFailed && item.Unit == nil && d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil {
-		d.try(item, facts.Result{}, d.useFree, d.awaitTerminating)
+		if d.try(item, facts.Result{}, d.useFree, d.awaitTerminating).Holds {
+			d.holdStandIns(item.Gang, item.Pods)
+		}
 	}
 }
 

@@ -100,7 +100,7 @@ func (d *decision) holdForRelocated() {
 	}
 }
 
-// holdStandIns lets the decision move the placed pods that stand in for the replacements of a gang. The domains of a gang are not chosen
+// holdStandIns lets the decision move placed pods that only keep a place for a gang, such as stand-ins. The domains of a gang are not chosen
 // again while it has running pods, which tie it to one.
 func (d *decision) holdStandIns(g *gang.Info, placed []*snapshot.Pod) {
 	if len(placed) > 0 && g != nil && (!g.RequiresDomain() || len(g.Running) == 0) {
