@@ -211,7 +211,12 @@ func (d *decision) checkEnough(e eviction) {
 	}
 	after := *d.cluster // The nodes that the victims leave empty can be terminated to make room within a scaling limit.
 	after.running, after.isHopeful = q.staying, true
-	if _, ok := after.place(q); !ok {
+	_, ok := after.place(q)
+	if !ok { // A booting node raises the skew of a spread, but the victims are gone before it registers.
+		after.nodes = slices.DeleteFunc(slices.Clone(d.nodes), func(n *node) bool { return n.booting })
+		_, ok = after.place(question{pods: q.pods, staying: q.staying, liftsGates: true})
+	}
+	if !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
 			"%s still has no place without %s", e.beneficiary, podNames(d.leaving))
 		return
