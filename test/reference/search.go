@@ -244,7 +244,9 @@ func (s *search) nodesFor(p *pod) []*node {
 			continue
 		}
 		for _, zone := range s.zonesOnOffer(g) {
-			nodes = append(nodes, templateNode(g, zone, fmt.Sprintf("new-%s-%d-in-%s", g.Name, count+1, zone)))
+			n := templateNode(g, zone, fmt.Sprintf("new-%s-%d-in-%s", g.Name, count+1, zone))
+			n.mayHaveAnyDriver = s.isHopeful && g.Serial == 0 // The group has never had a node.
+			nodes = append(nodes, n)
 		}
 	}
 	return nodes
