@@ -124,9 +124,6 @@ func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
 			lacking[p.Group]--
 			grp, successor := g.Group(p.Group), b.expectedPod(g, p.Group, b.blueprintOf(p))
 			successor.Topology = p.Topology
-			if p.Growth.MilliCPU < p.Request.MilliCPU { // A resize is not inherited. If everything counts as growth, the old size is unknown.
-				successor.Request = successor.Request.Sub(p.Growth)
-			}
 			grp.Expected = append(grp.Expected, successor)
 		}
 	}

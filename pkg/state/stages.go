@@ -8,6 +8,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -194,7 +195,7 @@ func blueprintOfTemplate(template *corev1.PodTemplateSpec, namespace string) *co
 	return p
 }
 
-// blueprintOf returns a pod like an existing one, as it would be before its creation. It has no ephemeral volumes,
+// blueprintOf returns a pod like an existing one, as it would be before its creation and any resize. It has no ephemeral volumes,
 // because their claims would not exist yet.
 func (b *gangBuilder) blueprintOf(p *snapshot.Pod) *corev1.Pod {
 	object := withoutNode(b.pods.byUID[types.UID(p.UID)].object)
@@ -202,7 +203,29 @@ func (b *gangBuilder) blueprintOf(p *snapshot.Pod) *corev1.Pod {
 	object.Spec.Volumes = slices.DeleteFunc(slices.Clone(object.Spec.Volumes), func(v corev1.Volume) bool {
 		return v.Ephemeral != nil
 	})
+	if !p.Growth.IsZero() && p.Growth.MilliCPU < p.Request.MilliCPU { // If everything counts as growth, the original size is unknown.
+		object.Spec.Containers = withoutGrowth(object.Spec.Containers, p.Growth)
+	}
 	return object
+}
+
+// withoutGrowth takes back an in-place resize, which new pods do not inherit. Only the sum of the requests matters for scheduling, so it
+// does not have to know which container has grown.
+func withoutGrowth(containers []corev1.Container, growth snapshot.Resources) []corev1.Container {
+	containers = slices.Clone(containers)
+	for k := range containers {
+		requests := containers[k].Resources.Requests.DeepCopy()
+		if cpu := min(growth.MilliCPU, requests.Cpu().MilliValue()); cpu > 0 {
+			requests[corev1.ResourceCPU] = *resource.NewMilliQuantity(requests.Cpu().MilliValue()-cpu, resource.DecimalSI)
+			growth.MilliCPU -= cpu
+		}
+		if memory := min(growth.Memory, requests.Memory().Value()); memory > 0 {
+			requests[corev1.ResourceMemory] = *resource.NewQuantity(requests.Memory().Value()-memory, resource.BinarySI)
+			growth.Memory -= memory
+		}
+		containers[k].Resources.Requests = requests
+	}
+	return containers
 }
 
 func (b *gangBuilder) expectedPod(g *snapshot.Gang, group string, object *corev1.Pod) *snapshot.Pod {
