@@ -166,7 +166,9 @@ const retryWindow = 10 * time.Minute
 // placeForRetry handles pods whose nodes cannot be bought for a short time. It places as many of them as fit, which keeps the idle nodes
 // that they will also need from being terminated and then bought again.
 func (d *decision) placeForRetry() {
-	endsSoon := func(u *scaling.Unavailable) bool { return u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow }
+	endsSoon := func(u *scaling.Unavailable) bool {
+		return u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow
+	}
 	for _, r := range d.unavailable(endsSoon) {
 		for _, item := range append([]*queue.Item{r.Item}, d.skippedFor(r.Item.Gang)...) {
 			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.

@@ -67,8 +67,8 @@ type Node struct {
 	// pods, or has never been usable.
 	IdleSince time.Time
 
-	GPUMemory  int64    // GPUMemory is the memory of one GPU in bytes, or 0 if it is unknown.
-	HasMIG     bool     // HasMIG is true if Allocatable counts slices of MIG devices as GPUs.
+	GPUMemory int64 // GPUMemory is the memory of one GPU in bytes, or 0 if it is unknown.
+	HasMIG    bool  // HasMIG is true if Allocatable counts slices of MIG devices as GPUs.
 	// UnheldGPUs names the shared GPUs whose holder pod is terminating or gone, so that the kubelet may allocate them to other pods.
 	UnheldGPUs []string
 
