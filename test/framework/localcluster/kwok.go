@@ -28,6 +28,24 @@ spec:
     statusTemplate: 'conditions: [{type: Ready, status: "True", lastTransitionTime: {{ Now | Quote }} }]'
 `
 
+// onlyDeletedPods is an admission policy that lets KWOK remove a pod only after someone else has deleted it. A kubelet names the UID of
+// the pod that it removes. KWOK does not, so a late request would remove a new pod that has the same name.
+const onlyDeletedPods = `
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: kwok-only-deleted-pods}
+spec:
+  matchConstraints:
+    resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [DELETE], resources: [pods]}]
+  matchConditions: [{name: kwok, expression: request.userInfo.username == "kwok"}]
+  validations: [{expression: has(oldObject.metadata.deletionTimestamp), reason: Forbidden, message: nobody has deleted this pod}]
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: kwok-only-deleted-pods}
+spec: {policyName: kwok-only-deleted-pods, validationActions: [Deny]}
+`
+
 // StartKWOK starts KWOK, which makes all nodes ready and runs all bound pods. Pods of Jobs succeed.
 func (c *Cluster) StartKWOK(ctx context.Context) error { return c.startKWOK(ctx, "node", "pod") }
 
@@ -48,7 +66,7 @@ func (c *Cluster) startKWOK(ctx context.Context, kinds ...string) error {
 		return err
 	}
 	if slices.Contains(kinds, "pod") {
-		if _, err := c.Kubectl(ctx, strings.NewReader(readyAgain), "apply", "--server-side", "--filename=-"); err != nil {
+		if _, err := c.Kubectl(ctx, strings.NewReader(readyAgain+"---"+onlyDeletedPods), "apply", "--server-side", "--filename=-"); err != nil {
 			return err
 		}
 	}

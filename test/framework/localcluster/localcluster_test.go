@@ -21,6 +21,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 )
 
@@ -60,6 +61,7 @@ func TestCluster(t *testing.T) {
 		{"pods of the RayCluster sample", (*clusterTest).appliesSample},
 		{"bound RayCluster becomes ready", (*clusterTest).bindsPods},
 		{"pod becomes ready again", (*clusterTest).readiesPodAgain},
+		{"KWOK removes no pod that runs", (*clusterTest).keepsRunningPod},
 		{"API server outage", (*clusterTest).survivesOutage},
 		{"deletion of the RayCluster", (*clusterTest).deletesSample},
 		{"stop", (*clusterTest).stops},
@@ -189,6 +191,23 @@ func (s *clusterTest) readiesPodAgain(t *testing.T) {
 			}
 		}
 		return fmt.Errorf("the pod is not ready: %v", pod.Status.Conditions)
+	})
+}
+
+// keepsRunningPod sends the request that KWOK sends when it learns late that an earlier pod of the same name was deleted.
+func (s *clusterTest) keepsRunningPod(t *testing.T) {
+	list, err := s.client.CoreV1().Pods(namespace).List(t.Context(), metav1.ListOptions{LabelSelector: raySelector})
+	must(t, err)
+	config := rest.CopyConfig(s.Config)
+	config.BearerToken = s.secrets.tokens["kwok"]
+	pods := kubernetes.NewForConfigOrDie(config).CoreV1().Pods(namespace)
+	// The API server caches the policies.
+	eventually(t, func(ctx context.Context) error {
+		err := pods.Delete(ctx, list.Items[0].Name, metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}})
+		if !apierrors.IsForbidden(err) {
+			return errors.Join(errors.New("the deletion was not forbidden"), err)
+		}
+		return nil
 	})
 }
 
