@@ -64,8 +64,8 @@ pass 'a pod with a higher priority has their GPUs, and their processes have ende
 section 'Simulate a GPU failure'
 pass 'the kubelet no longer offers a GPU that is unhealthy'
 
-kubectl delete --filename deploy/kind/batch.yaml --filename deploy/kind/urgent.yaml --filename deploy/kind/raycluster.yaml \
-  --filename deploy/kind/rayjob.yaml >/dev/null
+section 'Run your own workloads'
+kubectl delete --filename deploy/kind/rayjob.yaml >/dev/null
 kubectl wait pods --selector job-name=batch --for delete --timeout 5m >/dev/null || fail 'pods of the Job remain'
 (($(processes) == 0)) || fail "$(processes) processes remain"
 kubectl wait nodes --selector $bought --for delete --timeout 5m >/dev/null || fail 'nodes remain without work'
