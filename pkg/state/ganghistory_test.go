@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -125,15 +126,21 @@ func TestWasComplete(t *testing.T) {
 	pending := func(p *corev1.Pod) { p.Spec.NodeName, p.Status = "", corev1.PodStatus{} }
 	for name, test := range map[string]struct {
 		change func(p *corev1.Pod) // change modifies the second of two workers. If it is nil, that worker does not exist.
+		saved  state.SavedGang
 		want   bool
 	}{
-		"its bind was not finished": {pending, false},
-		"a younger pod is pending": {func(p *corev1.Pod) {
+		"its bind was not finished": {change: pending},
+		"a younger pod is pending": {want: true, change: func(p *corev1.Pod) {
 			pending(p)
 			p.CreationTimestamp = metav1.NewTime(ago(time.Minute))
-		}, true},
-		"a pod is terminating": {func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }, true},
-		"a pod is missing":     {nil, true},
+		}},
+		"a pod is terminating": {want: true, change: func(p *corev1.Pod) { p.DeletionTimestamp = &metav1.Time{Time: noon} }},
+		"a pod is missing":     {want: true},
+
+		// The pending pod was elastic until the gang lost another one.
+		"the previous leader saw the loss":       {pending, state.SavedGang{BelowMinimumSince: ago(5 * time.Minute)}, true},
+		"the loss was in an earlier run":         {pending, state.SavedGang{BelowMinimumSince: ago(40 * time.Minute)}, false},
+		"the previous leader saw a partial bind": {pending, state.SavedGang{BelowMinimumSince: ago(5 * time.Minute), PartlyBound: true}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newTestCluster(t)
@@ -141,6 +148,7 @@ func TestWasComplete(t *testing.T) {
 				rc.Spec = clusterSpec(2)
 				rc.Spec.WorkerGroupSpecs[0].MinReplicas = nil
 			})
+			w.Restore(state.SavedState{Gangs: map[string]state.SavedGang{"ml/RayCluster/rc/rc-uid": test.saved}})
 			add := func(name, group string, change func(*corev1.Pod)) {
 				p := w.pod(name, rc, "RayCluster", group).DeepCopy()
 				p.Spec.NodeName = "n"

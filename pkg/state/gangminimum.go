@@ -67,7 +67,7 @@ func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 		return
 	}
 	if !r.wasComplete && !r.saved.PartlyBound {
-		r.wasComplete = hasLostPods(g)
+		r.wasComplete = hasLostPods(g, r.saved.BelowMinimumSince)
 		r.saved.PartlyBound = !r.wasComplete
 	}
 	r.saved.BelowMinimumSince = belowMinimumSince(g, r.saved.BelowMinimumSince, now)
@@ -100,15 +100,20 @@ func belowMinimumSince(g *snapshot.Gang, before, now time.Time) time.Time {
 // hasLostPods is for a gang that is already below its minimum when the cache first sees it. It reports whether the gang once had its
 // minimum and has lost pods since, as opposed to never having been bound completely.
 //
-// Pods that are terminating, missing, or newer than the first binding are signs of a loss. However, all pods of the minimum exist when a
-// gang is bound, so only elastic pods can have been pending ever since. If more pods than that have been pending, the bind was not
+// savedLoss is when the previous leader saw the gang lose its minimum, or zero. It settles the question, unless it is from an earlier run.
+//
+// Otherwise, pods that are terminating, missing, or newer than the first binding are signs of a loss. However, all pods of the minimum exist
+// when a gang is bound, so only elastic pods can have been pending ever since. If more pods than that have been pending, the bind was not
 // finished.
-func hasLostPods(g *snapshot.Gang) (lost bool) {
+func hasLostPods(g *snapshot.Gang, savedLoss time.Time) (lost bool) {
 	var bound time.Time
 	for _, p := range g.Members {
 		if !p.Started.IsZero() && (bound.IsZero() || p.Started.Before(bound)) {
 			bound = p.Started
 		}
+	}
+	if !bound.IsZero() && savedLoss.After(bound) {
+		return true
 	}
 	exist, waited := map[string]int{}, map[string]int{}
 	for _, p := range g.Members {
