@@ -202,6 +202,7 @@ const (
 // because time without a manager does not count.
 func (w *world) checkDurations(alive time.Duration) {
 	w.checkOverLimit()
+	w.checkRepeatedPurchases()
 	w.observeGains()
 	boots := w.nodesArePending()
 	for _, g := range w.gangs() {

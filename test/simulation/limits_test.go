@@ -43,8 +43,8 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && lacksCPU
 	isKnown := time.Since(w.limitsChanged[g.name]) > watchLag
 	if buysGPUs && !isForHead && isKnown && g.gpus > 0 && before >= g.desired {
-		w.violation("%s is created for %s, which has enough reserved nodes: %d for %d",
-			r.Name, g.name, before, g.desired)
+		w.repeated = append(w.repeated, repeatedPurchase{time.Now(), r.Name, w.reservedNodes(g), fmt.Sprintf(
+			"%s is created for %s, which has enough reserved nodes: %d for %d", r.Name, g.name, before, g.desired)})
 	}
 	if g.suspended && isKnown {
 		w.violation("%s is created for %s, which is suspended", r.Name, g.name)
@@ -236,7 +236,7 @@ func (w *world) contendingMilliCPU(of *gang) (milliCPU int64) {
 }
 
 // pendingCapacity returns the GPUs and CPUs, in thousandths, that open CapacityRequests reserve for a gang. A node from which the gang
-// has been evicted no longer counts.
+// has been evicted no longer counts, and neither does a node that stopped accepting pods after it got some.
 func (w *world) pendingCapacity(of *gang) (milliGPU, milliCPU int64) {
 	for _, r := range w.requests.list() {
 		if r.Spec.Gang.UID != of.uid || !isOpen(r) {
@@ -249,7 +249,7 @@ func (w *world) pendingCapacity(of *gang) (milliGPU, milliCPU int64) {
 				milliCPU += int64(n.Count) * g.shape.MilliCPU
 			}
 			for _, i := range g.instances {
-				isLost := !i.terminates.IsZero() || !i.lastUsed.IsZero() && time.Since(i.lastNotReady) < watchLag
+				isLost := !i.terminates.IsZero() || !i.lastUsed.IsZero() && time.Since(latest(i.lastNotReady, i.lastLate)) < watchLag
 				if i.token != n.ClientToken || isLost || !i.lastUsed.IsZero() && of.boundPods == 0 {
 					continue
 				}

@@ -119,6 +119,7 @@ func (w *world) runProcess(ctx context.Context, l *process, checker *fit.Checker
 			if p.Truncated {
 				w.locked(func() { w.truncated++ })
 			}
+			w.locked(func() { w.recordSharedNodes(p) })
 			for _, step := range p.Steps {
 				if t, ok := step.(plan.TerminateNode); ok && t.Cause == plan.NodeGivesWay {
 					w.locked(func() { w.gaveWay[t.Instance] = time.Now() })

@@ -75,6 +75,8 @@ type world struct {
 	drainingFor  map[string]time.Duration    // how long nodes have the draining taint
 	wasComplete  map[types.UID]bool          // gangs that were complete before
 	overLimit    []limitViolation
+	repeated     []repeatedPurchase
+	sharedNodes  map[string][]string  // This has, by request, the nodes to which its plan binds pods of other gangs.
 	lastEviction map[string]time.Time // when pods of a queue were last evicted
 	gaveWay      map[string]time.Time // This has when a plan last let an instance give way to waiting work.
 	evictions    map[types.UID]int    // by gang
@@ -106,7 +108,7 @@ func emptyWorld(d *faultSource) *world {
 		lastPods: map[types.UID]string{}, partialFor: map[types.UID]time.Duration{},
 		unusedFor:   map[string]time.Duration{},
 		drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
-		lastEviction: map[string]time.Time{}, gaveWay: map[string]time.Time{},
+		lastEviction: map[string]time.Time{}, gaveWay: map[string]time.Time{}, sharedNodes: map[string][]string{},
 		evictions: map[types.UID]int{}, calls: map[string]repeats{}, ledger: ledger.MemoryStore{}, bill: []float64{0}}
 	w.pods, w.nodes, w.queues =
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
