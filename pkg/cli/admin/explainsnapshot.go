@@ -82,11 +82,11 @@ func explainSnapshot(
 	w.SetStartEstimates(estimateStarts(ctx, s, s.Config))
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
-	all := w.Decide().Statuses
-	statuses := statusesIn(w.Decided(), all, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.
+	next := w.Decide()
+	statuses := statusesIn(w.Decided(), next, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.
 	if len(statuses) == 0 {
 		return fmt.Errorf("%s does not exist, has finished, or is for another scheduler. %s%s",
-			wanted, cli.PastCostHint, suggestNamesake(all, t.Name))
+			wanted, cli.PastCostHint, suggestNamesake(next.Statuses, t.Name))
 	}
 	var requests []v1alpha1.CapacityRequest
 	for _, r := range w.Requests() {
@@ -99,11 +99,12 @@ func explainSnapshot(
 // pods' gangs are returned instead. If summarize is true, the pods that are scheduled one by one share a single status, as they do for a
 // live cluster.
 func statusesIn(
-	s *snapshot.Snapshot, all []*plan.Status, objects []runtime.Object, workload string, summarize bool,
+	s *snapshot.Snapshot, p *plan.Plan, objects []runtime.Object, workload string, summarize bool,
 ) (statuses []plan.Status) {
+	all := p.Statuses
 	advised := func(status *plan.Status) plan.Status {
 		out := *status
-		out.Advice = overview.FullAdvice(s, status)
+		out.Advice = overview.FullAdvice(s, p, status)
 		return out
 	}
 	for _, status := range all {

@@ -4,15 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
-	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // This file puts the remedies for limits into words. Package whatif works out which limits have to be raised, and by how much.
@@ -25,8 +22,18 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
 		settings := settingsText(all, "To buy the nodes, also set", f.scalingRaises(all))
-		return message.Sentences(message.Plain(advice), settings), patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
+		help := message.Sentences(message.Plain(advice), settings, lackOfNodes(f.Snapshot, first.Gang))
+		return help, patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
 	}
+}
+
+// lackOfNodes warns that higher limits may not start a gang. It is empty if there would be nodes for the gang.
+func lackOfNodes(s *snapshot.Snapshot, g *snapshot.Gang) message.Text {
+	if !whatif.LacksNodes(s, g) {
+		return message.Text{}
+	}
+	return message.Private(g.Namespace,
+		message.Format("Even then, %s may still have to wait, because too few suitable nodes are free or can be bought", workload(g.Ref())))
 }
 
 // allowPurchases returns the remedy for gangs whose queue is not allowed to buy nodes.
@@ -59,60 +66,6 @@ func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
 		gangs = append(gangs, w.Gang)
 	}
 	return gangs
-}
-
-// FullAdvice returns the advice of a status with the parts that are too slow to find in every cycle: the queue that a misspelled
-// name stands for, a finished workload that is in the way, and the values that limits on purchases would need.
-func FullAdvice(s *snapshot.Snapshot, status *plan.Status) message.Text {
-	switch status.Reason {
-	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
-		return message.Sentences(status.Advice, finishedUserOf(s, status.Obstacle.Limit))
-	case plan.BudgetExceeded, plan.ScalingLimitReached:
-		return adviceWithValues(s, status)
-	default:
-		return lint.AdviceAmong(s.QueueNames(), status)
-	}
-}
-
-// finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.
-func finishedUserOf(s *snapshot.Snapshot, limit plan.QueueLimit) message.Text {
-	for _, g := range s.Gangs {
-		if limit.Resource != snapshot.GPU || g.End == nil || !g.NonPreemptible || !slices.Contains(s.Path(g.Queue), limit.Queue) {
-			continue
-		}
-		if gpus, _ := heldBy(s, g); gpus > 0 {
-			return message.Format("Deleting the finished %s would free %s", g.Ref().Mention(), snapshot.FormatGPUs(gpus)).Optional()
-		}
-	}
-	return message.Text{}
-}
-
-// adviceWithValues adds to the advice of a status how high the limits on purchases would have to be.
-func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
-	g := s.Gang(status.Gang.GangID())
-	if g == nil {
-		return status.Advice
-	}
-	raises := slices.Concat(whatif.ScalingRaises(s, []*snapshot.Gang{g}), whatif.BudgetRaises(s, g.Queue))
-	if len(raises) == 0 {
-		return status.Advice
-	}
-	values := message.Format("To buy its nodes, set %s", Settings(raises))
-	if setting := explain.Setting(&raises[0].ExceededLimit); len(raises) == 1 && strings.HasSuffix(status.Advice.String(), setting.String()) {
-		values = message.Format("The suggested value is %s", valueWithUnit(raises[0]))
-	}
-	if raises[0].Kind != scaling.MaxMonthlyCost { // Budgets come last, and their values do not depend on the number of nodes.
-		values = message.Sentences(values, assumption(g))
-	}
-	// The values reveal what others use, so they are only for readers who may see each queue, or the whole cluster.
-	for _, r := range raises {
-		if r.Queue == "" {
-			values = message.ForOperators(values)
-		} else {
-			values = message.ForQueue(r.Queue, values)
-		}
-	}
-	return message.Sentences(status.Advice, values)
 }
 
 func settingsText(all []waiter, begin string, raises []scaling.Raise) message.Text {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -113,5 +115,86 @@ func TestSuggestionSaysWhatItHasNotChecked(t *testing.T) {
 		if help := overview.Of(incidents.Decide(s)).Problems[0].Help.String(); strings.Contains(help, "This assumes") != hasAffinity {
 			t.Errorf("with affinity: %t: got %q", hasAffinity, help)
 		}
+	}
+}
+
+func adviceFor(t *testing.T, s *snapshot.Snapshot, v overview.Viewer, reason plan.Reason) string {
+	t.Helper()
+	in, g := incidents.Decide(s), s.Gangs[0]
+	status := overview.FullerStatus(in, v, g.Ref().Object())
+	if status == nil {
+		status = v.Reader(s).Status(in.Plan.Statuses[0])
+	}
+	if status.Reason != reason {
+		t.Fatalf("%s: got %s, want %s", g.Name, status.Reason, reason)
+	}
+	return status.Advice.String()
+}
+
+// With the values that capmgr explain gives, nodes are bought for a workload that waits for the others in its queue.
+func TestExplanationHasTheValuesOfAllLimits(t *testing.T) {
+	s := incidents.Named("queue-at-limit").Snapshot
+	s.Queue("research").Limit.MilliGPU, s.NodeGroups[0].Max = 16_000, 4
+	want := []string{"gpu.limit of queue research to 20 and spec.resources.gpu.limit of queue speech to 12", "maxNodes", " to 5"}
+	if advice := adviceFor(t, s, everything(), plan.WaitingForQuota); !containsInOrder(advice, want) {
+		t.Errorf("got %q, want %q", advice, want)
+	}
+	// The size of the node group would reveal how much the other teams use.
+	team := overview.Viewer{Namespaces: func(name string) bool { return name == "speech" }}
+	if advice := adviceFor(t, s, team, plan.WaitingForQuota); !strings.HasSuffix(advice, "queue speech to 12") {
+		t.Errorf("a member of the team reads %q", advice)
+	}
+	s.Queue("research").Limit.MilliGPU, s.Queue("speech").Limit.MilliGPU, s.NodeGroups[0].Max = 20_000, 12_000, 5
+	adviceFor(t, s, everything(), plan.WaitingForNodes)
+}
+
+func TestExplanationHasTheValueOfTheQuota(t *testing.T) {
+	s := incidents.Named("queue-at-limit").Snapshot
+	s.Queue("speech").Limit.MilliGPU, s.Queue("speech").Quota.MilliGPU, s.Gangs[0].NonPreemptible = snapshot.Unlimited, 1000, true
+	const want = "spec.resources.gpu.quota of queue speech to 4"
+	if advice := adviceFor(t, s, everything(), plan.NonPreemptibleOverQuota); !strings.Contains(advice, want) {
+		t.Errorf("got %q, want %q", advice, want)
+	}
+}
+
+func TestSuggestionSaysWhenALimitIsNotTheOnlyObstacle(t *testing.T) {
+	pin := func(s *snapshot.Snapshot) {
+		template := s.NodeGroups[0].Template
+		template.Class, template.Object = "new", &corev1.Node{}
+		for _, p := range s.Gangs[0].Members {
+			p.Object = &corev1.Pod{Spec: corev1.PodSpec{NodeSelector: map[string]string{corev1.LabelHostname: s.Nodes[0].Name}}}
+		}
+	}
+	free := func(s *snapshot.Snapshot) {
+		s.NodeGroups, s.Nodes[0].Allocatable = nil, s.Nodes[0].Allocatable.Times(2)
+	}
+	forbid := func(s *snapshot.Snapshot) {
+		small := *s.NodeGroups[0]
+		template := *small.Template
+		template.Allocatable.MilliGPU = 0
+		small.Name, small.Instances, small.Template = "without-gpus", nil, &template
+		s.NodeGroups = append(s.NodeGroups, &small)
+		s.PurchaseLimits["speech"] = snapshot.PurchaseLimits{NodeGroups: []string{small.Name}}
+	}
+	for name, c := range map[string]struct {
+		change  func(*snapshot.Snapshot)
+		isStuck bool
+	}{
+		"nodes can be bought":                  {func(*snapshot.Snapshot) {}, false},
+		"it is pinned to a full node":          {pin, true},
+		"there are no node groups":             {func(s *snapshot.Snapshot) { s.NodeGroups = nil }, true},
+		"its queue may not use the node group": {forbid, true},
+		"a node is free":                       {free, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := incidents.Named("queue-at-limit").Snapshot
+			c.change(s)
+			help := overview.Of(incidents.Decide(s)).Problems[0].Help.String()
+			for _, text := range []string{help, adviceFor(t, s, everything(), plan.WaitingForQuota)} {
+				if strings.Contains(text, "may still have to wait") != c.isStuck {
+					t.Errorf("got %q", text)
+				}
+			}
+		})
 	}
 }

@@ -280,7 +280,7 @@ func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 		return nil
 	}
 	advised := *status
-	advised.Advice = FullAdvice(in.Snapshot, status)
+	advised.Advice = FullAdvice(in.Snapshot, in.Plan, status)
 	fuller, written := viewer.Reader(in.Snapshot).Status(&advised), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
 	isCondition := status.Pending() && (o.Kind == "Pod" || len(pods) > 0)
 	if !isCondition && fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {

@@ -22,7 +22,6 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	if len(path) == 0 { // No nodes are bought for a queue that does not exist, whatever the limits are.
 		return nil
 	}
-	allowed := cmp.Or(scaling.LimitsOf(s, path), &snapshot.PurchaseLimits{})
 	limits := scaling.NewLimits(s, nil, s.Path, &scaling.Occupancy{})
 	purchaseOf := func(g *snapshot.NodeGroup, nodes int) purchase {
 		return purchase{g, limits.Raises(path, g, nodes), g.Price * snapshot.Dollars(nodes)}
@@ -31,9 +30,9 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	// A decision for each node group would make a page slow. No group can do better than if its GPUs were packed
 	// perfectly, so the groups are tried in that order until none is left that could win.
 	var bounds []purchase
-	lacking := lackingGPUs(s, gangs)
+	lacking, isAllowed := lackingGPUs(s, gangs), groupsOf(s, path)
 	for _, g := range s.NodeGroups {
-		if hasGPUs(g) && (len(allowed.NodeGroups) == 0 || slices.Contains(allowed.NodeGroups, g.Name)) {
+		if hasGPUs(g) && isAllowed(g) {
 			bounds = append(bounds, purchaseOf(g, max(1, int(lacking/g.Template.Allocatable.MilliGPU))))
 		}
 	}
@@ -55,6 +54,12 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 		}
 	}
 	return best.raises
+}
+
+// groupsOf returns a function that reports whether the queue with the given path may use a node group.
+func groupsOf(s *snapshot.Snapshot, path []string) func(*snapshot.NodeGroup) bool {
+	allowed := cmp.Or(scaling.LimitsOf(s, path), &snapshot.PurchaseLimits{}).NodeGroups
+	return func(g *snapshot.NodeGroup) bool { return len(allowed) == 0 || slices.Contains(allowed, g.Name) }
 }
 
 // purchase is some nodes of a group, with the limits that they exceed.
@@ -87,7 +92,8 @@ func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
 // suffices is false if the gangs would not all start with nodes of that group.
 func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
 	decided := gangs[:min(len(gangs), maxGangs)]
-	p := scheduler.New(byNode{}).Decide(withoutLimits(s, decided, group))
+	mayBuy := func(g *snapshot.NodeGroup) bool { return g == group || !hasGPUs(g) }
+	p := scheduler.New(byNode{}).Decide(withoutLimits(s, decided, mayBuy))
 	for _, step := range p.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)
 		for _, purchase := range request.Purchases {
@@ -96,10 +102,18 @@ func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.Node
 			}
 		}
 	}
-	hasNoPlace := func(s *plan.Status) bool {
-		return slices.Contains([]plan.Reason{plan.NoNodeFits, plan.NoMatchingNodeGroup, plan.TopologyPlacementFailed}, s.Reason)
-	}
 	return (nodes*len(gangs) + len(decided) - 1) / len(decided), !slices.ContainsFunc(p.Statuses, hasNoPlace)
+}
+
+// LacksNodes reports whether a gang would find neither free nodes nor nodes to buy, even if no limit stood in the way. It does not
+// consider preemption.
+func LacksNodes(s *snapshot.Snapshot, g *snapshot.Gang) bool {
+	p := scheduler.New(byNode{}).Decide(withoutLimits(s, []*snapshot.Gang{g}, groupsOf(s, s.Path(g.Queue))))
+	return slices.ContainsFunc(p.Statuses, hasNoPlace)
+}
+
+func hasNoPlace(s *plan.Status) bool {
+	return slices.Contains([]plan.Reason{plan.NoNodeFits, plan.NoMatchingNodeGroup, plan.TopologyPlacementFailed}, s.Reason)
 }
 
 // nodesThatMatter returns the nodes that have a pod of some gangs, or room for one. Nothing is evicted for these gangs,
@@ -124,8 +138,8 @@ func nodesThatMatter(s *snapshot.Snapshot, gangs []*snapshot.Gang) []*snapshot.N
 }
 
 // withoutLimits returns a cluster in which only some gangs wait, in a queue that has just enough
-// room for their minimums. It can buy any number of nodes of one group, and of the groups without GPUs.
-func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) *snapshot.Snapshot {
+// room for their minimums. It can buy any number of nodes of the groups for which mayBuy is true.
+func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, mayBuy func(*snapshot.NodeGroup) bool) *snapshot.Snapshot {
 	unlimited := snapshot.ResourceLimit{
 		MilliGPU: snapshot.Unlimited, MilliCPU: snapshot.Unlimited, Memory: snapshot.Unlimited,
 	}
@@ -145,7 +159,7 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot
 	}
 	slices.SortFunc(out.Gangs, func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
 	for _, g := range s.NodeGroups {
-		if g == group || !hasGPUs(g) {
+		if mayBuy(g) {
 			open := *g
 			open.Min, open.Max, open.Instances, open.LaunchFailures = 0, math.MaxInt32, nil, nil
 			out.NodeGroups = append(out.NodeGroups, &open)

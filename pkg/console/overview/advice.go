@@ -1,0 +1,105 @@
+package overview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
+)
+
+// FullAdvice returns the advice of a status with the parts that are too slow to find in every cycle: the queue that a misspelled
+// name stands for, a finished workload that is in the way, and the values that limits would need.
+func FullAdvice(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message.Text {
+	switch status.Reason {
+	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
+		return message.Sentences(status.Advice, roomInQueues(s, p, status), finishedUserOf(s, status.Obstacle.Limit))
+	case plan.BudgetExceeded, plan.ScalingLimitReached:
+		return adviceWithValues(s, status)
+	default:
+		return lint.AdviceAmong(s.QueueNames(), status)
+	}
+}
+
+// roomInQueues says how high the limits and quotas would have to be for a gang that waits for the other workloads of its queue.
+func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message.Text {
+	g := s.Gang(status.Gang.GangID())
+	if g == nil || status.Advice.IsZero() { // A gang gets no advice if it only waits for pods to terminate.
+		return message.Text{}
+	}
+	var settings []message.Text
+	var queues []string
+	for _, r := range whatif.QueueRaises(s, p, g) {
+		field, value := queueField(r)
+		settings = append(settings, message.Format("spec.resources.%s.%s of %s to %s", r.Resource, field, message.Queue(r.Queue), value))
+		queues = append(queues, r.Queue)
+	}
+	if len(settings) == 0 {
+		return message.Text{}
+	}
+	text := forReadersOf(message.Format("To make room for it beside the running workloads, set %s", message.List(settings...)), queues...)
+	if raises := whatif.ScalingRaises(s, []*snapshot.Gang{g}); len(raises) > 0 {
+		purchases := message.Sentences(message.Format("To buy its nodes, also set %s", Settings(raises)), assumption(g))
+		text = message.Sentences(text, forReadersOf(purchases, append(queues, ownersOf(raises)...)...))
+	}
+	return message.Sentences(text, lackOfNodes(s, g))
+}
+
+// finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.
+func finishedUserOf(s *snapshot.Snapshot, limit plan.QueueLimit) message.Text {
+	for _, g := range s.Gangs {
+		if limit.Resource != snapshot.GPU || g.End == nil || !g.NonPreemptible || !slices.Contains(s.Path(g.Queue), limit.Queue) {
+			continue
+		}
+		if gpus, _ := heldBy(s, g); gpus > 0 {
+			return message.Format("Deleting the finished %s would free %s", g.Ref().Mention(), snapshot.FormatGPUs(gpus)).Optional()
+		}
+	}
+	return message.Text{}
+}
+
+// adviceWithValues adds to the advice of a status how high the limits on purchases would have to be.
+func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
+	g := s.Gang(status.Gang.GangID())
+	if g == nil {
+		return status.Advice
+	}
+	raises := slices.Concat(whatif.ScalingRaises(s, []*snapshot.Gang{g}), whatif.BudgetRaises(s, g.Queue))
+	if len(raises) == 0 {
+		return status.Advice
+	}
+	values := message.Format("To buy its nodes, set %s", Settings(raises))
+	if setting := explain.Setting(&raises[0].ExceededLimit); len(raises) == 1 && strings.HasSuffix(status.Advice.String(), setting.String()) {
+		values = message.Format("The suggested value is %s", valueWithUnit(raises[0]))
+	}
+	if raises[0].Kind != scaling.MaxMonthlyCost { // Budgets come last, and their values do not depend on the number of nodes.
+		values = message.Sentences(values, assumption(g))
+	}
+	return message.Sentences(status.Advice, forReadersOf(values, ownersOf(raises)...))
+}
+
+// forReadersOf restricts suggested values to the readers who may see each of the queues, because the values reveal what others use.
+// The empty name stands for the whole cluster.
+func forReadersOf(values message.Text, queues ...string) message.Text {
+	for _, queue := range queues {
+		if queue == "" {
+			values = message.ForOperators(values)
+		} else {
+			values = message.ForQueue(queue, values)
+		}
+	}
+	return values
+}
+
+// ownersOf returns the queue to which each limit belongs, or the empty name for a limit of the cluster.
+func ownersOf(raises []scaling.Raise) (queues []string) {
+	for _, r := range raises {
+		queues = append(queues, r.Queue)
+	}
+	return queues
+}
