@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -39,6 +40,8 @@ type queueExplanation struct {
 	hasAllLimits bool
 	// noPurchases has the reasons why capmgr never buys nodes for the queue. They are among the notes too.
 	noPurchases []string
+	// cheapest is the node group with the lowest price. It is nil unless the configuration has the prices of all groups.
+	cheapest *v1alpha1.NodeGroup
 }
 
 type queueLimit struct {
@@ -97,6 +100,7 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 		QuotaGPUs:     ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU.Quota,
 		AllocatedGPUs: q.Status.Allocated.Name(v1alpha1.GPUResource, resource.DecimalSI).AsApproximateFloat64(),
 		RequestedGPUs: q.Status.Requested.Name(v1alpha1.GPUResource, resource.DecimalSI).AsApproximateFloat64(),
+		cheapest:      cheapestGroup(config),
 	}
 	var path []string
 	annotated, hasBudget := false, false
@@ -261,7 +265,7 @@ func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []stri
 	case !annotated && !hasBudget:
 		e.addNoPurchases("it has no annotation " + v1alpha1.ScalingAnnotation + ", and no scaling in the configuration")
 	}
-	addScalingLimit(e, "limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)
+	e.addHourlyLimit("limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)
 	addScalingLimit(e, "limits.maxMonthlyCost", config.Limits.MaxMonthlyCost, place)
 	addScalingLimit(e, "limits.maxNodes", config.Limits.MaxNodes, place)
 	addScalingLimit(e, "limits.maxNewNodesPerHour", config.Limits.MaxNewNodesPerHour, place)
@@ -269,7 +273,7 @@ func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []stri
 
 func (e *queueExplanation) addScaling(s *v1alpha1.Scaling, prefix, place string) {
 	addScalingLimit(e, prefix+"maxGPUs", s.MaxGPUs, place)
-	addScalingLimit(e, prefix+"maxHourlyCost", s.MaxHourlyCost, place)
+	e.addHourlyLimit(prefix+"maxHourlyCost", s.MaxHourlyCost, place)
 	addScalingLimit(e, prefix+"maxNewNodesPerHour", s.MaxNewNodesPerHour, place)
 	addScalingLimit(e, prefix+"maxMonthlyCost", s.MaxMonthlyCost, place)
 	for _, group := range slices.Sorted(maps.Keys(s.MaxNodes)) {
@@ -283,6 +287,24 @@ func (e *queueExplanation) addScaling(s *v1alpha1.Scaling, prefix, place string)
 func (e *queueExplanation) addNoPurchases(reason string) {
 	e.noPurchases = append(e.noPurchases, reason)
 	e.Notes = append(e.Notes, "No nodes are bought for it: "+reason)
+}
+
+// cheapestGroup returns the node group with the lowest price. It returns nil if any price is left to the provider.
+func cheapestGroup(config *v1alpha1.Config) *v1alpha1.NodeGroup {
+	hasNoPrice := func(g v1alpha1.NodeGroup) bool { return g.HourlyPrice == nil }
+	if config == nil || len(config.NodeGroups) == 0 || slices.ContainsFunc(config.NodeGroups, hasNoPrice) {
+		return nil
+	}
+	return new(slices.MinFunc(config.NodeGroups, func(a, b v1alpha1.NodeGroup) int { return cmp.Compare(*a.HourlyPrice, *b.HourlyPrice) }))
+}
+
+// addHourlyLimit is like addScalingLimit, for a limit that also forbids all purchases if it is below the price of every node.
+func (e *queueExplanation) addHourlyLimit(field string, limit *v1alpha1.Dollars, place string) {
+	addScalingLimit(e, field, limit, place)
+	if limit != nil && e.cheapest != nil && *limit > 0 && *limit < *e.cheapest.HourlyPrice {
+		e.addNoPurchases(fmt.Sprintf("%s in the %s is %s, but the cheapest node, from node group %s, costs %s dollars per hour. "+
+			"Raise that limit", field, place, limit, e.cheapest.Name, e.cheapest.HourlyPrice))
+	}
 }
 
 // addScalingLimit is like addLimit, for a limit that forbids all purchases if it is zero.

@@ -27,6 +27,9 @@ func TestCreateQueueWarnsIfItsBudgetBuysNothing(t *testing.T) {
 	for args, want := range map[string]string{
 		"nlp --max-monthly-cost 5000" + kind: "defaults.scaling.maxGPUs in the configuration is 0. To replace the defaults, give the queue " +
 			"a limit of its own: kubectl annotate queues.scheduling.run.ai nlp capmgr.io/scaling='{maxGPUs: 8}'",
+		"nlp --max-hourly-cost 1" + kind: "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 1.00, but the cheapest " +
+			"node, from node group g5-xlarge, costs 1.006 dollars per hour",
+		"nlp --max-hourly-cost 1.006" + kind:                      "",
 		"nlp --max-hourly-cost 0" + kind:                          "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 0",
 		"nlp --max-monthly-cost 5000 --max-hourly-cost 20" + kind: "",
 		"team-a --max-monthly-cost 5000" + kind:                   "",

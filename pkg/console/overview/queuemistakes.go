@@ -1,6 +1,7 @@
 package overview
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -21,6 +22,7 @@ func (f *finder) findQueueMistakes() {
 		f.checkQueueSpec(q)
 		f.checkLimitAnnotation(q, v1alpha1.ScalingAnnotation, q.Scaling)
 		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
+		f.checkHourlyLimit(q)
 		f.checkQuota(q)
 		for _, warning := range q.Warnings {
 			f.add(queueMistake+"key/"+q.Name+"/"+warning, finding{
@@ -52,6 +54,25 @@ func (f *finder) checkLimitAnnotation(q *snapshot.Queue, key string, limits *sna
 		Cause:  message.Format("The annotation %s of %s is invalid", key, message.Queue(q.Name)),
 		Effect: message.Plain("No nodes are bought for the queue"),
 		Help:   message.Format("Correct the annotation of %s: %s", message.Queue(q.Name), limits.Invalid).Optional(),
+	})
+}
+
+// checkHourlyLimit reports an annotation that allows less per hour than any node costs. A limit of zero is taken to be intentional.
+func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
+	if q.Scaling == nil || q.Scaling.MaxHourlyCost == nil || len(f.Snapshot.NodeGroups) == 0 {
+		return
+	}
+	cheapest := slices.MinFunc(f.Snapshot.NodeGroups, func(a, b *snapshot.NodeGroup) int { return cmp.Compare(a.Price, b.Price) })
+	if limit := *q.Scaling.MaxHourlyCost; limit == 0 || limit >= cheapest.Price {
+		return
+	}
+	f.addQueueMistake(queueMistake+"hourly/"+q.Name, q, plan.BudgetExceeded, finding{
+		Cause:  message.Format("%s cannot afford any node", message.Queue(q.Name).Capitalized()),
+		Effect: message.Plain("No nodes are bought for the queue"),
+		Help: message.Sentences(
+			message.Format("Raise maxHourlyCost in the annotation %s of %s", v1alpha1.ScalingAnnotation, message.Queue(q.Name)).Optional(),
+			forOperators("The cheapest node, from node group %s, costs %s dollars per hour",
+				cheapest.Name, v1alpha1.Dollars(cheapest.Price))),
 	})
 }
 

@@ -20,6 +20,11 @@ func TestQueueMistakes(t *testing.T) {
 		"scaling": {func(q, _ *snapshot.Queue) { q.Scaling = invalid }, "capmgr.io/scaling", "it has a typo", true},
 		"budget of the parent": {func(_, parent *snapshot.Queue) { parent.MonthlyBudget = invalid },
 			"capmgr.io/max-monthly-cost", "it has a typo", true},
+		"hourly limit below every price": {
+			func(q, _ *snapshot.Queue) {
+				q.Scaling = &snapshot.PurchaseLimits{MaxHourlyCost: new(snapshot.Dollars(500_000))}
+			},
+			"cannot afford any node", "costs 5.672 dollars per hour", false},
 		"spec": {func(q, _ *snapshot.Queue) { q.Invalid = "its parent is missing" }, "is invalid", "its parent is missing", true},
 		"misspelled key": {func(q, _ *snapshot.Queue) { q.Warnings = []string{"did you mean this?"} },
 			"has no effect", "did you mean this?", false},
