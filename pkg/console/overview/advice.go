@@ -26,15 +26,22 @@ func FullAdvice(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message
 	}
 }
 
-// roomInQueues says how high the limits and quotas would have to be for a gang that waits for the other workloads of its queue.
+// roomInQueues says how high the limits and quotas would have to be for a gang that waits for the other workloads of its queue. It
+// counts all gangs that wait for the same limit, because any of them could take the added room.
 func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message.Text {
 	g := s.Gang(status.Gang.GangID())
 	if g == nil || status.Advice.IsZero() { // A gang gets no advice if it only waits for pods to terminate.
 		return message.Text{}
 	}
+	gangs := []*snapshot.Gang{g}
+	for _, w := range waitersOf(Input{Snapshot: s, Plan: p}) {
+		if w.Gang != g && w.status.Reason == status.Reason && w.status.Obstacle.Limit == status.Obstacle.Limit {
+			gangs = append(gangs, w.Gang)
+		}
+	}
 	var settings []message.Text
 	var queues []string
-	for _, r := range whatif.QueueRaises(s, p, g) {
+	for _, r := range whatif.QueueRaises(s, p, gangs...) {
 		field, value := queueField(r)
 		settings = append(settings, message.Format("spec.resources.%s.%s of %s to %s", r.Resource, field, message.Queue(r.Queue), value))
 		queues = append(queues, r.Queue)
@@ -42,12 +49,17 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 	if len(settings) == 0 {
 		return message.Text{}
 	}
-	text := forReadersOf(message.Format("To make room for it beside the running workloads, set %s", message.List(settings...)), queues...)
-	if raises := whatif.ScalingRaises(s, []*snapshot.Gang{g}); len(raises) > 0 {
-		purchases := message.Sentences(message.Format("To buy its nodes, also set %s", Settings(raises)), assumption(g))
+	whom := "it"
+	if len(gangs) > 1 {
+		whom = "everything that waits for this setting"
+	}
+	text := forReadersOf(message.Format("To make room for %s, set %s", whom, message.List(settings...)), queues...)
+	own := slices.DeleteFunc(slices.Clone(gangs), func(other *snapshot.Gang) bool { return other.Queue != g.Queue })
+	if raises := whatif.ScalingRaises(s, own); len(raises) > 0 {
+		purchases := message.Sentences(message.Format("To buy the nodes, also set %s", Settings(raises)), assumption(own...))
 		text = message.Sentences(text, forReadersOf(purchases, append(queues, ownersOf(raises)...)...))
 	}
-	return message.Sentences(text, lackOfNodes(s, g))
+	return message.Sentences(text, lackOfNodes(s, gangs))
 }
 
 // finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.

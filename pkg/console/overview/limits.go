@@ -22,18 +22,18 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
 		settings := settingsText(all, "To buy the nodes, also set", f.scalingRaises(all))
-		help := message.Sentences(message.Plain(advice), settings, lackOfNodes(f.Snapshot, first.Gang))
+		help := message.Sentences(message.Plain(advice), settings, lackOfNodes(f.Snapshot, gangsOf(all)))
 		return help, patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
 	}
 }
 
-// lackOfNodes warns that higher limits may not start a gang. It is empty if there would be nodes for the gang.
-func lackOfNodes(s *snapshot.Snapshot, g *snapshot.Gang) message.Text {
-	if !whatif.LacksNodes(s, g) {
+// lackOfNodes warns that higher limits may not start some gangs. It is empty if there would be nodes for all of them.
+func lackOfNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) message.Text {
+	if !whatif.LacksNodes(s, gangs) {
 		return message.Text{}
 	}
-	return message.Private(g.Namespace,
-		message.Format("Even then, %s may still have to wait, because too few suitable nodes are free or can be bought", workload(g.Ref())))
+	return message.Plain("Even then, too few suitable nodes are free or can be bought, " +
+		"so a workload may still have to wait or to preempt others")
 }
 
 // allowPurchases returns the remedy for gangs whose queue is not allowed to buy nodes.

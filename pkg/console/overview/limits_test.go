@@ -198,3 +198,40 @@ func TestSuggestionSaysWhenALimitIsNotTheOnlyObstacle(t *testing.T) {
 		})
 	}
 }
+
+// A value for one workload alone would only start the workloads that are ahead of it.
+func TestExplanationCoversAllWaitingWorkloads(t *testing.T) {
+	s := incidents.Crowded(1, 1, 1, 2)
+	s.NodeGroups, s.Nodes[0].Allocatable = nil, s.Nodes[0].Allocatable.Times(2) // There is room for only one of the two.
+	in := incidents.Decide(s)
+	advice := overview.FullAdvice(s, in.Plan, in.Plan.Statuses[2]).String()
+	if !containsInOrder(advice, []string{"gpu.limit", " to 12", "may still have to wait"}) {
+		t.Errorf("got %q", advice)
+	}
+	if help := overview.Of(in).Problems[0].Help.String(); !strings.Contains(help, "may still have to wait") {
+		t.Errorf("got %q", help)
+	}
+}
+
+func TestProblemsWithLimitsAndQuotas(t *testing.T) {
+	for name, c := range map[string]struct {
+		change  func(*snapshot.Queue, *snapshot.Gang)
+		class   overview.Class
+		command string
+	}{
+		"the CPU limit is used up": {func(q *snapshot.Queue, _ *snapshot.Gang) { q.Limit.MilliCPU = 70_000 },
+			overview.ResolvesItself, `"cpu":{"limit":98000}`},
+		"it exceeds the quota alone": {func(q *snapshot.Queue, g *snapshot.Gang) { q.Quota.MilliGPU, g.NonPreemptible = 1000, true },
+			overview.KeepsWaiting, `"gpu":{"quota":4}`},
+		"only its pods have their share of GPUs": {
+			func(q *snapshot.Queue, g *snapshot.Gang) { q.Limit.MilliGPU, g.Groups[1].Request.MilliGPU = 8000, 0 },
+			overview.ResolvesItself, `"gpu":{"limit":12}`},
+	} {
+		s := incidents.Named("queue-at-limit").Snapshot
+		s.Queue("speech").Limit.MilliGPU = snapshot.Unlimited
+		c.change(s.Queue("speech"), s.Gangs[0])
+		if p := overview.Of(incidents.Decide(s)).Problems[0]; p.Class != c.class || !strings.Contains(p.Command.String(), c.command) {
+			t.Errorf("%s: got %s and the command %q", name, p.Class, p.Command)
+		}
+	}
+}

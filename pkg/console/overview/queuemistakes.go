@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
 // queueMistake is the prefix of the IDs of the problems in this file.
@@ -57,12 +58,18 @@ func (f *finder) checkLimitAnnotation(q *snapshot.Queue, key string, limits *sna
 	})
 }
 
-// checkHourlyLimit reports an annotation that allows less per hour than any node costs. A limit of zero is taken to be intentional.
+// checkHourlyLimit reports an annotation that allows less per hour than any node for the queue costs. A limit of zero is taken to
+// be intentional.
 func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
-	if q.Scaling == nil || q.Scaling.MaxHourlyCost == nil || len(f.Snapshot.NodeGroups) == 0 {
+	if q.Scaling == nil || q.Scaling.MaxHourlyCost == nil {
 		return
 	}
-	cheapest := slices.MinFunc(f.Snapshot.NodeGroups, func(a, b *snapshot.NodeGroup) int { return cmp.Compare(a.Price, b.Price) })
+	mayUse := whatif.MayUse(f.Snapshot, q.Name)
+	groups := slices.DeleteFunc(slices.Clone(f.Snapshot.NodeGroups), func(g *snapshot.NodeGroup) bool { return g.Max == 0 || !mayUse(g) })
+	if len(groups) == 0 {
+		return
+	}
+	cheapest := slices.MinFunc(groups, func(a, b *snapshot.NodeGroup) int { return cmp.Compare(a.Price, b.Price) })
 	if limit := *q.Scaling.MaxHourlyCost; limit == 0 || limit >= cheapest.Price {
 		return
 	}
@@ -71,7 +78,7 @@ func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
 		Effect: message.Plain("No nodes are bought for the queue"),
 		Help: message.Sentences(
 			message.Format("Raise maxHourlyCost in the annotation %s of %s", v1alpha1.ScalingAnnotation, message.Queue(q.Name)).Optional(),
-			forOperators("The cheapest node, from node group %s, costs %s dollars per hour",
+			forOperators("Its cheapest node, from node group %s, costs %s dollars per hour",
 				cheapest.Name, v1alpha1.Dollars(cheapest.Price))),
 	})
 }

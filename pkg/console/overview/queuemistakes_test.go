@@ -61,3 +61,25 @@ func TestQuotasOfChildrenExceedTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestHourlyLimitIsComparedWithUsableNodeGroups(t *testing.T) {
+	for name, change := range map[string]func(s *snapshot.Snapshot, cheap *snapshot.NodeGroup){
+		"usable":          func(*snapshot.Snapshot, *snapshot.NodeGroup) {},
+		"limited to zero": func(_ *snapshot.Snapshot, cheap *snapshot.NodeGroup) { cheap.Max = 0 },
+		"not listed": func(s *snapshot.Snapshot, _ *snapshot.NodeGroup) {
+			s.PurchaseLimits["vision"] = snapshot.PurchaseLimits{NodeGroups: []string{s.NodeGroups[0].Name}}
+		},
+	} {
+		s := incidents.Named("queue-at-limit").Snapshot
+		cheap := *s.NodeGroups[0]
+		cheap.Name, cheap.Price, cheap.Instances = "small", 1_000_000, nil
+		s.NodeGroups = append(s.NodeGroups, &cheap)
+		clear(s.PurchaseLimits)
+		s.Queue("vision").Scaling = &snapshot.PurchaseLimits{MaxHourlyCost: new(snapshot.Dollars(2_000_000))}
+		change(s, &cheap)
+		cause := overview.Of(incidents.Decide(s)).Problems[0].Cause.String()
+		if strings.Contains(cause, "cannot afford") != (name != "usable") {
+			t.Errorf("the cheap node group is %s: got %q", name, cause)
+		}
+	}
+}

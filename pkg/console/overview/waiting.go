@@ -2,6 +2,7 @@ package overview
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -141,23 +142,31 @@ func (f *finder) exceedsLimit(w waiter) {
 func (f *finder) waitForLimit(w waiter) {
 	limit := w.status.Obstacle.Limit
 	use := f.Plan.Queue(limit.Queue)
-	if use == nil || limit.Resource != snapshot.GPU {
+	if use == nil {
 		f.waitForMessage(w)
 		return
 	}
-	field, queue := "limit", message.Queue(limit.Queue)
+	field, queue, d := "limit", message.Queue(limit.Queue), limit.Resource
 	cause := message.Format("%s uses %s and is limited to %s",
-		queue.Capitalized(), snapshot.GPU.Format(use.Allocated.MilliGPU), snapshot.GPU.Format(limit.Allowed))
+		queue.Capitalized(), d.Format(d.Of(use.Allocated)), d.Format(limit.Allowed))
 	if limit.IsQuota {
 		field = "quota"
 		cause = message.Format("Non-preemptible workloads use %s of the quota of %s",
-			snapshot.GPU.FormatOf(use.NonPreemptible.MilliGPU, limit.Allowed), queue)
+			d.FormatOf(d.Of(use.NonPreemptible), limit.Allowed), queue)
 	}
-	f.wait(field+"/"+limit.Queue, w, func(all []waiter) finding {
+	id := field + "/" + limit.Queue
+	if d != snapshot.GPU {
+		id += "/" + d.String()
+	}
+	f.wait(id, w, func(all []waiter) finding {
+		class, advice := ResolvesItself, "To end the wait sooner, raise the "+field
+		if slices.ContainsFunc(all, func(w waiter) bool { return d.Of(w.minimum()) > limit.Allowed }) { // Waiting does not help.
+			class, advice = KeepsWaiting, "Request less, or raise the "+field
+		}
 		return finding{
-			Class:  ResolvesItself,
+			Class:  class,
 			Cause:  cause,
-			remedy: f.raiseLimits("To end the wait sooner, raise the "+field, all),
+			remedy: f.raiseLimits(advice, all),
 			Action: actionOf(all[0]),
 		}
 	})

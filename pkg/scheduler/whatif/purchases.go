@@ -30,7 +30,7 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	// A decision for each node group would make a page slow. No group can do better than if its GPUs were packed
 	// perfectly, so the groups are tried in that order until none is left that could win.
 	var bounds []purchase
-	lacking, isAllowed := lackingGPUs(s, gangs), groupsOf(s, path)
+	lacking, isAllowed := lackingGPUs(s, gangs), MayUse(s, gangs[0].Queue)
 	for _, g := range s.NodeGroups {
 		if hasGPUs(g) && isAllowed(g) {
 			bounds = append(bounds, purchaseOf(g, max(1, int(lacking/g.Template.Allocatable.MilliGPU))))
@@ -56,9 +56,9 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	return best.raises
 }
 
-// groupsOf returns a function that reports whether the queue with the given path may use a node group.
-func groupsOf(s *snapshot.Snapshot, path []string) func(*snapshot.NodeGroup) bool {
-	allowed := cmp.Or(scaling.LimitsOf(s, path), &snapshot.PurchaseLimits{}).NodeGroups
+// MayUse returns a function that reports whether a queue may use a node group.
+func MayUse(s *snapshot.Snapshot, queue string) func(*snapshot.NodeGroup) bool {
+	allowed := cmp.Or(scaling.LimitsOf(s, s.Path(queue)), &snapshot.PurchaseLimits{}).NodeGroups
 	return func(g *snapshot.NodeGroup) bool { return len(allowed) == 0 || slices.Contains(allowed, g.Name) }
 }
 
@@ -80,7 +80,7 @@ func hasGPUs(g *snapshot.NodeGroup) bool {
 // lackingGPUs returns how many more thousandths of GPUs some gangs need than are free.
 func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
 	for _, g := range gangs {
-		lacking += gang.New(g).Minimum.MilliGPU
+		lacking += minimumOf(g).MilliGPU
 	}
 	for _, n := range s.Nodes {
 		lacking -= max(0, n.Free().MilliGPU)
@@ -105,10 +105,14 @@ func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.Node
 	return (nodes*len(gangs) + len(decided) - 1) / len(decided), !slices.ContainsFunc(p.Statuses, hasNoPlace)
 }
 
-// LacksNodes reports whether a gang would find neither free nodes nor nodes to buy, even if no limit stood in the way. It does not
-// consider preemption.
-func LacksNodes(s *snapshot.Snapshot, g *snapshot.Gang) bool {
-	p := scheduler.New(byNode{}).Decide(withoutLimits(s, []*snapshot.Gang{g}, groupsOf(s, s.Path(g.Queue))))
+// LacksNodes reports whether the nodes that are free or can be bought are too few for some gangs, even if no limit stood in the way.
+// It does not consider preemption.
+func LacksNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) bool {
+	gangs = gangs[:min(len(gangs), maxGangs)]
+	mayBuy := func(group *snapshot.NodeGroup) bool {
+		return slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return MayUse(s, g.Queue)(group) })
+	}
+	p := scheduler.New(byNode{}).Decide(withoutLimits(s, gangs, mayBuy))
 	return slices.ContainsFunc(p.Statuses, hasNoPlace)
 }
 
@@ -152,7 +156,7 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, mayBuy func(*sn
 	}
 	queue.Limit.MilliGPU = 0
 	for _, g := range gangs {
-		queue.Limit.MilliGPU += gang.New(g).Minimum.MilliGPU
+		queue.Limit.MilliGPU += minimumOf(g).MilliGPU
 		moved := *g
 		moved.Queue = queue.Name
 		out.Gangs = append(out.Gangs, &moved)
