@@ -25,10 +25,10 @@ var tools = []string{
 }
 
 // rayImageFile returns the file name of the image for a version of Ray. Images are kept between runs, so the name also
-// depends on the settings of rayguard. An image that was built without them must not be used again.
-func rayImageFile(version string) string {
-	guard := sha256.Sum256(fmt.Append(nil, rayguard.Env("/root"), rayguard.ConfigFile, rayguard.Config))
-	return fmt.Sprintf("ray-%s-%x.tar", version, guard[:4])
+// depends on what else is built into them: the settings of rayguard, and the path of Python, which changes if the checkout is moved.
+func rayImageFile(version, bin string) string {
+	inputs := sha256.Sum256(fmt.Append(nil, bin, rayguard.Env("/root"), rayguard.ConfigFile, rayguard.Config))
+	return fmt.Sprintf("ray-%s-%x.tar", version, inputs[:4])
 }
 
 // rayImage builds an image of the Python environment with Ray, unless it exists.

@@ -52,7 +52,7 @@ func TestRayCluster(t *testing.T) {
 	}
 	s := startStack(t)
 	images := filepath.Join(s.Root, "_output", "kubelet")
-	rayFile := filepath.Join(images, rayImageFile(os.Getenv("CAPMGR_RAY_VERSION")))
+	rayFile := filepath.Join(images, rayImageFile(os.Getenv("CAPMGR_RAY_VERSION"), bin))
 	pauseFile := filepath.Join(images, "pause.tar")
 	rayImage(t, bin, rayFile, rayName)
 	pauseImage(t, filepath.Join(s.Root, "_output", "bin", "pause"), pauseFile, pauseName)
