@@ -267,6 +267,14 @@ func gangOfJob(j *batchv1.Job) *snapshot.Gang {
 	}
 }
 
+// podOfJob returns a pod as the Job controller would create it. Its annotations matter, because they can request a part of a GPU.
+func podOfJob(j *batchv1.Job) *corev1.Pod {
+	p := &corev1.Pod{ObjectMeta: j.Spec.Template.ObjectMeta, Spec: j.Spec.Template.Spec}
+	p.Namespace = j.Namespace
+	snapshot.SetDefaultRequests(&p.Spec)
+	return p
+}
+
 // jobGang returns the gang of a batch Job whose pods must start together.
 func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
 	annotations := b.annotationsOf(owners)
@@ -277,14 +285,12 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 	setDelays(g, annotations)
 	setExpectedRuntime(g, annotations, j.Spec.ActiveDeadlineSeconds)
 	desired := int(ptr.Deref(j.Spec.Parallelism, 1))
-	template := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, Spec: j.Spec.Template.Spec}
-	snapshot.SetDefaultRequests(&template.Spec)
 	g.Groups = []snapshot.Subgroup{
 		{
 			Name:    "job",
 			Min:     min(b.minMember(j, members[0].Object), desired),
 			Desired: desired,
-			Request: b.convert.podRequests(template),
+			Request: b.convert.podRequests(podOfJob(j)),
 		},
 	}
 	lowerMinimum(g)

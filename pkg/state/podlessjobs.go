@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
-	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -21,6 +20,7 @@ const firstPodGrace = 30 * time.Second
 func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	convert := c.newPodConverter(cmp.Or(c.lastSnapshot.current, &snapshot.Snapshot{}))
 	for _, j := range c.ownerCache.jobs {
 		since := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
 		if !awaitsFirstPod(j) || now.Sub(since) < firstPodGrace {
@@ -35,11 +35,9 @@ func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 		if !c.willSchedule(&j.Spec.Template.Spec, queue) {
 			continue
 		}
-		template := &corev1.Pod{Spec: *j.Spec.Template.Spec.DeepCopy()}
-		snapshot.SetDefaultRequests(&template.Spec)
 		g, pods := gangOfJob(j), int(podsAtOnce(j))
 		g.PendingSince, g.Queue = since, cmp.Or(queue, c.config.DefaultQueue)
-		g.Groups = []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: fit.Requests(template)}}
+		g.Groups = []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: convert.podRequests(podOfJob(j))}}
 		gangs = append(gangs, g)
 	}
 	return gangs
