@@ -112,7 +112,8 @@ func TestGangsBelowMinimum(t *testing.T) {
 			wasComplete(func(c *testCluster, _ *snapshot.Gang) { c.addGang("other", "q", 50, 2, 2) }), nil,
 		},
 		"others would use less": {wasComplete(func(c *testCluster, _ *snapshot.Gang) {
-			c.addGang("other", "q", 50, 1, 1).Groups[0].Request.MilliGPU = 500
+			other := c.addGang("other", "q", 50, 1, 1)
+			other.Groups[0].Request.MilliGPU, other.Members[0].Request.MilliGPU = 500, 500
 		}), nil},
 		"its controller may replace the pod": {
 			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.Members = g.Members[:1] }), nil,

@@ -223,7 +223,7 @@ func TestProblemsWithLimitsAndQuotas(t *testing.T) {
 			overview.ResolvesItself, `"cpu":{"limit":98000}`},
 		"it exceeds the quota alone": {func(q *snapshot.Queue, g *snapshot.Gang) { q.Quota.MilliGPU, g.NonPreemptible = 1000, true },
 			overview.KeepsWaiting, `"gpu":{"quota":4}`},
-		"only its pods have their share of GPUs": {
+		"its pods request more than their template": {
 			func(q *snapshot.Queue, g *snapshot.Gang) { q.Limit.MilliGPU, g.Groups[1].Request.MilliGPU = 8000, 0 },
 			overview.ResolvesItself, `"gpu":{"limit":12}`},
 	} {

@@ -213,3 +213,14 @@ func TestReplicaLimits(t *testing.T) {
 		}
 	}
 }
+
+// A LimitRange or an injected sidecar makes pods larger than their template. The limit of a queue has to cover the pods.
+func TestMinimumIncludesWhatAdmissionAdded(t *testing.T) {
+	g := newGang(2, "a", "b", "elastic")
+	for _, p := range g.Members {
+		p.Request.MilliCPU = 500
+	}
+	if got, want := gang.New(g).Minimum, (snapshot.Resources{MilliGPU: 2000, MilliCPU: 1000}); got != want {
+		t.Errorf("got the minimum %s, want %s", got, want)
+	}
+}

@@ -54,7 +54,7 @@ type Info struct {
 	Lingering      snapshot.Resources // This is used by pods that are slow to terminate.
 	Requested      snapshot.Resources // This is requested by pending pods, and by pods that the desired replicas still lack.
 	MissingRequest snapshot.Resources // The pods in Missing request this.
-	Minimum        snapshot.Resources // The whole minimum requests this, according to the owner's spec.
+	Minimum        snapshot.Resources // The whole minimum requests at least this, including the pods that run.
 
 	// RestartOf is the gang that this one would replace. It is nil unless this is the result of Restarted.
 	RestartOf *Info
@@ -107,6 +107,8 @@ func New(g *snapshot.Gang) *Info {
 	}
 	i.MayPreempt = !g.NeverPreempts && g.Preemptions < maxPreemptions
 	i.MissingRequest = Sum(i.Missing)
+	// Pods can request more than their template, for example because of a LimitRange or an injected sidecar.
+	i.Minimum = i.Minimum.Max(i.MissingRequest)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
 	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 ||

@@ -80,7 +80,7 @@ func hasGPUs(g *snapshot.NodeGroup) bool {
 // lackingGPUs returns how many more thousandths of GPUs some gangs need than are free.
 func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
 	for _, g := range gangs {
-		lacking += minimumOf(g).MilliGPU
+		lacking += gang.New(g).Minimum.MilliGPU
 	}
 	for _, n := range s.Nodes {
 		lacking -= max(0, n.Free().MilliGPU)
@@ -156,7 +156,7 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, mayBuy func(*sn
 	}
 	queue.Limit.MilliGPU = 0
 	for _, g := range gangs {
-		queue.Limit.MilliGPU += minimumOf(g).MilliGPU
+		queue.Limit.MilliGPU += gang.New(g).Minimum.MilliGPU
 		moved := *g
 		moved.Queue = queue.Name
 		out.Gangs = append(out.Gangs, &moved)

@@ -22,7 +22,7 @@ type QueueRaise struct {
 func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (raises []QueueRaise) {
 	needed, nonPreemptible := map[string]snapshot.Resources{}, map[string]snapshot.Resources{}
 	for _, g := range gangs {
-		minimum := minimumOf(g)
+		minimum := gang.New(g).Minimum
 		for q := range s.Ancestry(g.Queue) {
 			needed[q.Name] = needed[q.Name].Add(minimum)
 			if g.NonPreemptible {
@@ -47,15 +47,4 @@ func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (r
 		}
 	}
 	return raises
-}
-
-// minimumOf returns what a gang needs to start. Its missing pods can request more than the owner's spec shows, for example if an
-// annotation gives them a share of a GPU.
-func minimumOf(g *snapshot.Gang) snapshot.Resources {
-	info := gang.New(g)
-	minimum := info.Minimum
-	for d := range snapshot.NumDimensions {
-		d.Set(&minimum, max(d.Of(minimum), d.Of(info.MissingRequest)))
-	}
-	return minimum
 }
