@@ -267,14 +267,6 @@ func gangOfJob(j *batchv1.Job) *snapshot.Gang {
 	}
 }
 
-// podOfJob returns a pod as the Job controller would create it. Its annotations matter, because they can request a part of a GPU.
-func podOfJob(j *batchv1.Job) *corev1.Pod {
-	p := &corev1.Pod{ObjectMeta: j.Spec.Template.ObjectMeta, Spec: j.Spec.Template.Spec}
-	p.Namespace = j.Namespace
-	snapshot.SetDefaultRequests(&p.Spec)
-	return p
-}
-
 // jobGang returns the gang of a batch Job whose pods must start together.
 func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
 	annotations := b.annotationsOf(owners)
@@ -290,7 +282,7 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 			Name:    "job",
 			Min:     min(b.minMember(j, members[0].Object), desired),
 			Desired: desired,
-			Request: b.convert.podRequests(podOfJob(j)),
+			Request: leastRequest(members),
 		},
 	}
 	lowerMinimum(g)
@@ -307,6 +299,16 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 	}
 	g.PodSetHash = podSetHash(g)
 	return g
+}
+
+// leastRequest returns what each of some pods requests at least. Unlike a template, pods show what admission has added, and which part
+// of a GPU they have got.
+func leastRequest(pods []*snapshot.Pod) snapshot.Resources {
+	least := pods[0].Request
+	for _, p := range pods[1:] {
+		least = least.Min(p.Request)
+	}
+	return least
 }
 
 // lowerMinimum lowers the minimum of a finishing gang with one subgroup to the number of pods that it still has, because finished pods are

@@ -21,10 +21,9 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	ref := podGroupRef(pg)
 	succeeded := b.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}]
 	slices.SortFunc(members, oldestFirst)
-	first, least := members[0].Object, members[0].Request
+	first := members[0].Object
 	for _, p := range members {
 		p.Gang, p.Group = ref.GangID(), "pods"
-		least = least.Min(p.Request)
 	}
 	g := &snapshot.Gang{
 		ID:                ref.GangID(),
@@ -42,7 +41,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	}
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
-	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: least}}
+	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: leastRequest(members)}}
 	lowerMinimum(g)
 	owners, _ := b.owners.lineageOf(first)
 	b.priorities.setQueueAndPriority(g, b.labelsOf(owners, first), first, owners)

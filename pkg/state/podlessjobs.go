@@ -43,6 +43,14 @@ func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 	return gangs
 }
 
+// podOfJob returns a pod as the Job controller would create it. Its annotations matter, because they can request a part of a GPU.
+func podOfJob(j *batchv1.Job) *corev1.Pod {
+	p := &corev1.Pod{ObjectMeta: j.Spec.Template.ObjectMeta, Spec: j.Spec.Template.Spec}
+	p.Namespace = j.Namespace
+	snapshot.SetDefaultRequests(&p.Spec)
+	return p
+}
+
 // awaitsFirstPod reports whether the Job controller should create pods for a Job, and has not created any. The submitter of a RayJob does
 // not count, because it is part of that RayJob's gang.
 func awaitsFirstPod(j *batchv1.Job) bool {

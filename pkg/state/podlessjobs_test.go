@@ -42,12 +42,7 @@ func TestJobsWithoutPods(t *testing.T) {
 
 func TestJobsRequestTheirSharedGPUs(t *testing.T) {
 	c := newTestCluster(t)
-	j := &batchv1.Job{ObjectMeta: meta("train", nil, ""), Spec: batchv1.JobSpec{Parallelism: new(int32(2))}}
-	j.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
-	p := sharer("train-0", v1alpha1.GPUFractionAnnotation, "0.5")
-	p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))}
-	j.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: p.Annotations}, Spec: p.Spec}
-
+	j, p := sharingJob(v1alpha1.GPUFractionAnnotation, "0.5")
 	c.Jobs().OnAdd(j, false)
 	if got := c.JobsWithoutPods(noon)[0].Groups[0].Request; got.MilliGPU != 500 {
 		t.Errorf("without pods, each pod requests %s, want half a GPU", got)

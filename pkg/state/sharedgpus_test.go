@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -43,8 +44,8 @@ func sharer(name, annotation, value string) *corev1.Pod {
 	return p
 }
 
-// TestGPUMemoryRequests checks that the same amount of memory becomes a different fraction on each GPU model.
-func TestGPUMemoryRequests(t *testing.T) {
+func withSmallAndLargeGPU(t *testing.T) *testCluster {
+	t.Helper()
 	c := newTestCluster(t)
 	for name, mebibytes := range map[string]string{"small": "16384", "large": "81920"} {
 		n := node(name)
@@ -52,6 +53,12 @@ func TestGPUMemoryRequests(t *testing.T) {
 		n.Status.Allocatable[v1alpha1.GPUResource] = resource.MustParse("1")
 		c.Nodes().OnAdd(n, false)
 	}
+	return c
+}
+
+// TestGPUMemoryRequests checks that the same amount of memory becomes a different fraction on each GPU model.
+func TestGPUMemoryRequests(t *testing.T) {
+	c := withSmallAndLargeGPU(t)
 	p := sharer("p", v1alpha1.GPUMemoryAnnotation, "8192")
 	c.Pods().OnAdd(p, false)
 	c.Advance(noon)
@@ -65,6 +72,29 @@ func TestGPUMemoryRequests(t *testing.T) {
 	if got := c.only().Members[0].Request.MilliGPU; got != 100 {
 		t.Errorf("on the large GPU, the pod uses %d thousandths", got)
 	}
+}
+
+// A Job that runs on large GPUs must not count as large as it would be on the smallest GPU. It could otherwise exceed the limit of
+// its queue when it has to replace a pod.
+func TestRunningJobCountsOnItsOwnGPUs(t *testing.T) {
+	c := withSmallAndLargeGPU(t)
+	j, p := sharingJob(v1alpha1.GPUMemoryAnnotation, "8192")
+	p.Spec.NodeName = "large"
+	c.Jobs().OnAdd(j, false)
+	c.Pods().OnAdd(p, false)
+	if got := c.only().Groups[0].Request; got.MilliGPU != 100 {
+		t.Errorf("each pod requests %s, want a tenth of a GPU", got)
+	}
+}
+
+// sharingJob returns a gang Job whose two pods use a part of a GPU, and its first pod.
+func sharingJob(annotation, value string) (*batchv1.Job, *corev1.Pod) {
+	j := &batchv1.Job{ObjectMeta: meta("train", nil, ""), Spec: batchv1.JobSpec{Parallelism: new(int32(2))}}
+	j.Annotations = map[string]string{v1alpha1.BatchMinMemberAnnotation: "2"}
+	p := sharer("train-0", annotation, value)
+	p.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(j, batchv1.SchemeGroupVersion.WithKind("Job"))}
+	j.Spec.Template = corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Annotations: p.Annotations}, Spec: p.Spec}
+	return j, p
 }
 
 // TestGPUHolders follows a shared GPU from the first bind until its holder is gone.
