@@ -235,3 +235,12 @@ func TestProblemsWithLimitsAndQuotas(t *testing.T) {
 		}
 	}
 }
+
+// A group of unequal pods records the smallest request among them, but the gang waits for the pods as they are.
+func TestWaitingGPUsComeFromThePods(t *testing.T) {
+	s := incidents.Named("queue-at-limit").Snapshot
+	s.Gangs[0].Groups[1].Request.MilliGPU = 500
+	if got := overview.Of(incidents.Decide(s)).Problems[0].Needs; got != 4000 {
+		t.Errorf("got %d thousandths of a GPU, want 4 GPUs", got)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -105,12 +106,7 @@ func longestWaitingFirst(a, b waiter) int {
 func (w waiter) gpus() int64 { return w.minimum().MilliGPU }
 
 // minimum returns what the gang needs to start.
-func (w waiter) minimum() (total snapshot.Resources) {
-	for _, group := range w.Groups {
-		total = total.Add(group.Request.Times(int64(group.Min)))
-	}
-	return total
-}
+func (w waiter) minimum() snapshot.Resources { return gang.New(w.Gang).Minimum }
 
 // cause collects the gangs that wait because of one problem. The problem is described only later, when all of them are known.
 type cause struct {
@@ -214,12 +210,15 @@ func waitersText(waiters []waiter, cause message.Text) message.Text {
 		}
 		return message.Text{}
 	}
-	largest := slices.Clone(waiters)
-	slices.SortStableFunc(largest, func(a, b waiter) int { return cmp.Compare(b.gpus(), a.gpus()) })
+	largest, needs := slices.Clone(waiters), make(map[waiter]int64, len(waiters))
+	for _, w := range waiters {
+		needs[w] = w.gpus()
+	}
+	slices.SortStableFunc(largest, func(a, b waiter) int { return cmp.Compare(needs[b], needs[a]) })
 	var texts []message.Text
 	for k, w := range largest[:min(len(largest), maxNames)] {
 		text := workload(w.Ref())
-		switch gpus := w.gpus(); {
+		switch gpus := needs[w]; {
 		case k == 0 && gpus > 0:
 			text = message.Format("%s is waiting for %s", text, snapshot.FormatGPUs(gpus))
 		case k == 0:
