@@ -38,8 +38,7 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 	case plan.ExceedsLimit:
 		return action, x.exceedsLimitAdvice(g, r.Limit)
 	case plan.WaitingForQuota:
-		return message.Format("It starts when other workloads of %s end", message.Queue(r.Limit.Queue.Name)),
-			message.Format("An administrator can raise %s", queueSetting(r.Limit))
+		return x.untilWithinLimit(r), message.Format("An administrator can raise %s", queueSetting(r.Limit))
 	case plan.NonPreemptibleOverQuota:
 		return action, message.Format("Use a priority class below 100, or ask an administrator to raise %s", queueSetting(r.Limit))
 	case plan.WaitingForPreemption:
@@ -71,6 +70,16 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		return plainSteps(backOffSteps(r))
 	}
 	return action, advice
+}
+
+// untilWithinLimit says what ends a wait for the limit of a queue. The end of other workloads does not help elastic pods if their own
+// gang leaves too little of the limit.
+func (x *Explainer) untilWithinLimit(r *facts.Result) message.Text {
+	l := r.Limit
+	if r.Item != nil && r.Item.Unit != nil && l.Resource.Of(x.usedBy(r.Item.Gang))+l.Requested > l.Allowed {
+		return message.Plain("It starts when the limit is raised, because the workload would exceed it even if no other ran")
+	}
+	return message.Format("It starts when other workloads of %s end", message.Queue(l.Queue.Name))
 }
 
 // plainSteps is for next steps that name no workload, queue or node.
