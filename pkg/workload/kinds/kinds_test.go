@@ -172,6 +172,14 @@ func TestRequired(t *testing.T) {
 	}
 }
 
+func TestRequiredFollowsTheListedOrderOnATie(t *testing.T) {
+	l := kinds.BuiltIn().Read(object(t, podGroup, `{minSubGroup: 2, subGroups: [{name: c}, {name: b}, {name: a}]}`))
+	required := l.Required(func(*kinds.Part) int64 { return 0 })
+	if got := strings.Join(slices.Sorted(maps.Keys(required)), " "); got != "b c" {
+		t.Errorf("got %s, want the two subgroups that are listed first, b and c", got)
+	}
+}
+
 func TestTopology(t *testing.T) {
 	const (
 		rack     = `{metadata: {annotations: {kai.scheduler/topology-required-placement: rack}}, spec: {parallelism: 2, template: TEMPLATE}}`
