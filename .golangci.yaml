@@ -20,7 +20,6 @@ linters:
     # Done elsewhere.
     - depguard # test/architecture has the import rules, including those for indirect dependencies
     - forbidigo # test/architecture keeps clocks and random numbers out of decisions
-    - govet # make verify runs go vet itself, which shares the build cache
     - gomodguard # old name of gomodguard_v2
     - gomoddirectives # TestGoInstall fails if go.mod has a directive that go install refuses
     - goprintffuncname # go vet finds printf-like functions by what they do

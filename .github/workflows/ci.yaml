@@ -17,6 +17,4 @@ jobs:
         with: {fetch-depth: 0} # The upgrade tests build earlier versions.
       - uses: actions/setup-go@v5
         with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
-      # The tests with real Ray need user namespaces, which Ubuntu restricts.
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run

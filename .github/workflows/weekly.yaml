@@ -19,6 +19,7 @@ jobs:
           - run: make demo KEEP=1 && make demo-down
           - run: make kind-demo && make kind-down
           - run: make test-autoscalers
+          - run: make test-first-day
           - run: make test-fuzz
           - run: make test-karpenter
           - run: make test-kind
@@ -32,6 +33,7 @@ jobs:
             gpu: true
           - run: make test-newest
           - run: make test-oldest
+          - run: make test-operators
           - run: make test-properties
           - run: make test-ray
           # On Ubuntu, only root can create network namespaces.
@@ -39,6 +41,7 @@ jobs:
           - run: make test-samples
           - run: make test-simulation
           - run: make test-upstream
+          - run: make verify-tidy
     runs-on: ${{ matrix.gpu && vars.GPU_RUNNER || 'ubuntu-latest' }}
     timeout-minutes: 360
     steps:
