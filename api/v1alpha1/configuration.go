@@ -46,6 +46,12 @@ type CapacityManagerConfiguration struct {
 	// removes those nodes.
 	NodeGroups []NodeGroup `json:"nodeGroups,omitempty"`
 
+	// ExternalAutoscaler says whether the cluster has an autoscaler of its own, which then adds the nodes that capmgr
+	// does not buy. Auto assumes one if there is a NodePool of Karpenter or the status ConfigMap of Cluster Autoscaler.
+	// Set Enabled for any other autoscaler that adds nodes for unschedulable pods, or Disabled to get new nodes only
+	// from the node groups. Default: Auto.
+	ExternalAutoscaler AutoscalerMode `json:"externalAutoscaler,omitempty"`
+
 	// Pricing adjusts the prices of nodes.
 	Pricing Pricing `json:"pricing,omitempty,omitzero"`
 
@@ -78,6 +84,18 @@ type CapacityManagerConfiguration struct {
 	// Deprecated: Use CloudPollInterval.
 	ObserveInterval *metav1.Duration `json:"observeInterval,omitempty" renamedTo:"cloudPollInterval"`
 }
+
+// AutoscalerMode says whether capmgr relies on the cluster's own autoscaler.
+type AutoscalerMode string
+
+const (
+	// AutoscalerAuto relies on Karpenter or Cluster Autoscaler if capmgr finds one of them.
+	AutoscalerAuto AutoscalerMode = "Auto"
+	// AutoscalerEnabled assumes that an autoscaler adds nodes for unschedulable pods.
+	AutoscalerEnabled AutoscalerMode = "Enabled"
+	// AutoscalerDisabled gets new nodes only from the node groups.
+	AutoscalerDisabled AutoscalerMode = "Disabled"
+)
 
 // Scheduling configures scheduling cycles.
 type Scheduling struct {

@@ -28,6 +28,7 @@ func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 	v.scheduling(field.NewPath("scheduling"))
 	v.limits(field.NewPath("limits"))
 	v.nodeGroups(field.NewPath("nodeGroups"))
+	v.externalAutoscaler(field.NewPath("externalAutoscaler"))
 	v.pricing(field.NewPath("pricing"))
 	v.queueDefaults(field.NewPath("defaults", "scaling"))
 	v.queues(field.NewPath("queues"))
@@ -64,6 +65,14 @@ func (v *validator) schedulerNames(path *field.Path) {
 			v.invalid(path.Index(i), name, "default-scheduler is kube-scheduler; use another name")
 		}
 		v.unique(names, i, path)
+	}
+}
+
+func (v *validator) externalAutoscaler(path *field.Path) {
+	switch mode := v.config.ExternalAutoscaler; mode {
+	case "", AutoscalerAuto, AutoscalerEnabled, AutoscalerDisabled:
+	default:
+		v.invalid(path, mode, "must be %s, %s or %s; got %q", AutoscalerAuto, AutoscalerEnabled, AutoscalerDisabled, mode)
 	}
 }
 

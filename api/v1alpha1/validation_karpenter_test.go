@@ -36,6 +36,10 @@ func TestValidateKarpenterNodeGroups(t *testing.T) {
 			pool + "  instanceType: g5.xlarge\n  zone: us-east-1a\n  maxNodes: 4\n" + typed,
 			"nodeGroups[1].karpenter: has the same nodes as the node group gpu; set another instanceType, capacityType or zone",
 		},
+		"ExternalAutoscaler": {
+			pool + "externalAutoscaler: Karpenter\n",
+			`externalAutoscaler: must be Auto, Enabled or Disabled; got "Karpenter"`,
+		},
 		"MarkUnschedulable": {
 			pool + "scheduling: {markUnschedulable: true}\n",
 			"scheduling.markUnschedulable: must be false with node groups of another autoscaler, which would add nodes for all waiting pods",
