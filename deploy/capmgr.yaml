@@ -1187,7 +1187,7 @@ rules:
   resourceNames: [capmgr-queues]
   verbs: [get]
 ---
-# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/tenancy.md.
+# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/admin/security.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1242,7 +1242,7 @@ rules:
   resources: [subjectaccessreviews]
   verbs: [create]
 ---
-# This role is for Prometheus. It is not bound by default. See docs/metrics.md.
+# This role is for Prometheus. It is not bound by default. See docs/admin/operations.md#collect-metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -1785,7 +1785,7 @@ rules:
   verbs: [create]
 ---
 # This role is for users of `capmgr status` and `capmgr ui`, which connect to the capmgr pods. It is not bound by
-# default. See docs/ui.md.
+# default. See docs/admin/teams.md#give-a-team-access-to-capmgr.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -2716,11 +2716,11 @@ spec:
   - expression: size(variables.labelTypos) == 0
     messageExpression: >-
       'capmgr ignores unknown labels: ' + variables.labelTypos.join(', ') +
-      '; see https://github.com/capmgr/capmgr/blob/main/docs/labels.md'
+      '; see https://github.com/capmgr/capmgr/blob/main/docs/reference/labels.md'
   - expression: size(variables.annotationTypos) == 0
     messageExpression: >-
       'capmgr ignores unknown annotations: ' + variables.annotationTypos.join(', ') +
-      '; see https://github.com/capmgr/capmgr/blob/main/docs/labels.md'
+      '; see https://github.com/capmgr/capmgr/blob/main/docs/reference/labels.md'
   - expression: size(variables.notLabels) == 0
     messageExpression: "'capmgr ignores these labels, which must be annotations: ' + variables.notLabels.join(', ')"
   - expression: size(variables.notAnnotations) == 0

@@ -2,7 +2,7 @@
 
 # Installs capmgr as an observer beside another scheduler and autoscaler. An observer only reports what the cluster
 # costs. The chart then installs no webhook, admission policies, PriorityClasses or Queue, and gives capmgr no
-# permission to change workloads or nodes. See docs/observer.md.
+# permission to change workloads or nodes. See docs/start/install.md#observe-first.
 observeOnly: false
 
 # The text of the capmgr configuration file. To read it from a file, use `--set-file config=FILE`, and validate the file
@@ -39,7 +39,7 @@ replicas: 2
 # The resources of each replica. capmgr collects garbage more often as it nears the memory limit.
 resources:
   requests: {cpu: 200m, memory: 256Mi}
-  limits: {memory: 2Gi} # This is enough for 50,000 pods on 5,000 nodes. See docs/performance.md.
+  limits: {memory: 2Gi} # This is enough for 50,000 pods on 5,000 nodes. See docs/reference/benchmarks.md.
 
 # Additional environment variables for capmgr. Both values have the same form as the fields of a container.
 env: []
@@ -64,7 +64,7 @@ defaultQueueJob: false
 # Creates the PriorityClasses of KAI Scheduler: train, build-preemptible, build and inference.
 priorityClasses: true
 
-# The admission policies with the rules for teams that share the cluster. See docs/tenancy.md. To leave these policies
+# The admission policies with the rules for teams that share the cluster. See docs/admin/security.md. To leave these policies
 # out, set `enabled: false`. The former setting `enabled: true` enforces the rules regardless of `enforce`.
 policies:
   # If true, requests that break the rules are denied. If false, they are allowed, but the user gets a warning and the
@@ -76,7 +76,7 @@ policies:
   # excluded too.
   excludedNamespaces: [kube-system, gpu-operator]
 
-# Additional kinds that own pods, beyond the ones in docs/workloads.md. capmgr gets permission to read their labels, and
+# Additional kinds that own pods, beyond the ones in docs/use/other-workloads.md. capmgr gets permission to read their labels, and
 # the policies check them. If a kind has roles in the `workloadKinds` of `config`, set `gangs: true` so that capmgr may
 # also write its scheduling status. For example: [{apiGroup: example.com, resources: [simulations], gangs: true}]
 workloadResources: []
@@ -88,7 +88,7 @@ kuberay:
   serviceAccount: {namespace: default, name: kuberay-operator}
 
 # The agent reports the health and usage of GPUs. It needs NVIDIA's container runtime on the GPU nodes, and a namespace
-# in which pods may see the processes of their node. See docs/gpus.md.
+# in which pods may see the processes of their node. See docs/use/gpus.md.
 agent:
   enabled: false
   image:
@@ -116,7 +116,7 @@ networkPolicy:
   # default, so add `metrics: null` to remove it.
   metricsFrom: {metrics: enabled}
 
-# See docs/metrics.md.
+# See docs/admin/operations.md#collect-metrics.
 observability:
   # Creates a Service and a ServiceMonitor for the metrics. This requires the Prometheus Operator.
   serviceMonitor: false

@@ -1,4 +1,5 @@
-# The cluster of eksctl.yaml, with GPU nodes that pull and unpack image layers in parallel. See README.md#large-images.
+# The cluster of eksctl.yaml, with GPU nodes that pull and unpack image layers in parallel.
+# The feature is experimental in EKS, and needs a faster volume, which costs more.
 apiVersion: eksctl.io/v1alpha5
 kind: ClusterConfig
 metadata:

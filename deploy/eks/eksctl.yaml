@@ -1,5 +1,5 @@
 # An EKS cluster for a first try: two nodes for capmgr, KubeRay and the heads of RayClusters, and two node groups with one A10G per
-# node, which start without nodes. See docs/getting-started-eks.md.
+# node, which start without nodes. See docs/start/eks.md.
 apiVersion: eksctl.io/v1alpha5
 kind: ClusterConfig
 metadata:

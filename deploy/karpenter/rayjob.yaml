@@ -1,4 +1,4 @@
-# A RayJob that prints the name of its GPU. See docs/karpenter.md.
+# A RayJob that prints the name of its GPU. See docs/nodes/karpenter.md.
 apiVersion: ray.io/v1
 kind: RayJob
 metadata: {name: first}

@@ -1,5 +1,5 @@
 # This Topology describes the EC2 network, using the labels that the AWS cloud provider sets on nodes. See
-# docs/topology.md.
+# docs/use/gpus.md#topology.
 apiVersion: kai.scheduler/v1alpha1
 kind: Topology
 metadata:

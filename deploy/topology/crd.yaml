@@ -1,4 +1,4 @@
-# The kind Topology, for clusters that do not have it from KAI Scheduler. See docs/topology.md.
+# The kind Topology, for clusters that do not have it from KAI Scheduler. See docs/use/gpus.md#topology.
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:

@@ -65,13 +65,13 @@ var programOnlyCommands = []string{
 	"certificate", "create", "doctor", "eks", "migrate", "playground", "release", "run", "simulate", "snapshot",
 }
 
-const installationPage = "docs/commands.md"
+const installationPage = "docs/start/install.md#install-the-command"
 
 // NewPlugin returns the root command of the kubectl plugin. Its help and its errors tell users where to find the
 // commands that it lacks.
 func NewPlugin() *cobra.Command {
 	root := NewRoot(func(*cobra.Command, string) error { return notInPlugin("explain nodegroup") })
-	root.Long = fmt.Sprintf("%s\n\nThe program capmgr also has these commands, which are not in this plugin:\n  %s\nTo install it, see %s#install",
+	root.Long = fmt.Sprintf("%s\n\nThe program capmgr also has these commands, which are not in this plugin:\n  %s\nTo install it, see %s",
 		root.Short, strings.Join(programOnlyCommands, ", "), version.WithLinks(installationPage))
 	for _, name := range programOnlyCommands {
 		root.AddCommand(&cobra.Command{
@@ -85,6 +85,6 @@ func NewPlugin() *cobra.Command {
 }
 
 func notInPlugin(command string) error {
-	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: see %s#install",
+	return fmt.Errorf("%s is not in the kubectl plugin, but in the program capmgr: see %s",
 		command, version.WithLinks(installationPage))
 }

@@ -21,7 +21,7 @@ func NewPlanCommand() *cobra.Command {
 start, what would be stopped for it, which nodes would be launched, and what it would cost. It also warns about labels and
 annotations that capmgr would ignore.
 
-You need permission to create the workload and to connect to capmgr's pods: see docs/ui.md.
+You need permission to create the workload and to connect to capmgr's pods: see docs/admin/teams.md#give-a-team-access-to-capmgr.
 
 With --filename, the exit status is 0 if the workload would run at once, 1 if it would start later, 2 if it is not known
 when or whether it would start, and 255 after an error.`,

@@ -39,7 +39,7 @@ func NewStatusCommand() *cobra.Command {
 		Short: "Show what is wrong in the cluster, what it costs, and who uses it",
 		Long: `Prints the state of the cluster on one screen: problems and their remedies, costs, queues, node groups and
 recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
-see docs/ui.md.`,
+see docs/admin/teams.md#give-a-team-access-to-capmgr.`,
 		Example: `  capmgr status
   capmgr status --all
   capmgr status --watch

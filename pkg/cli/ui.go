@@ -28,7 +28,7 @@ func NewUICommand() *cobra.Command {
 		Short: "Open the web page of the cluster",
 		Long: `Serves capmgr's read-only web page on this machine, with the credentials of your kubeconfig, and opens it
 in a browser. It shows only what you may see. You need permission to connect to capmgr's pods:
-see docs/ui.md.`,
+see docs/admin/teams.md#give-a-team-access-to-capmgr.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			leader, err := at.transportToLeader()

@@ -24,7 +24,7 @@ func NewUsageCommand() *cobra.Command {
 		Use:   "usage",
 		Short: "Show what queues, namespaces or workloads have cost, and how much of that was wasted",
 		Long: `Reports GPU-hours and dollars from capmgr's ledger, for whole days in UTC. It shows only what you may see. With
--o trace, it exports the workloads as a trace for capmgr simulate. See docs/usage.md.`,
+-o trace, it exports the workloads as a trace for capmgr simulate. See docs/admin/spending.md.`,
 		Example: `  capmgr usage
   capmgr usage --since 7d --by workload --sort-by wasted
   capmgr usage --since 2026-11-01 --until 2026-12-01 --by namespace -o csv

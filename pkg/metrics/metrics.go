@@ -1,4 +1,4 @@
-// Package metrics has capmgr's Prometheus metrics. `make generate` lists them in docs/metrics.md.
+// Package metrics has capmgr's Prometheus metrics. `make generate` lists them in docs/reference/metrics.md.
 package metrics
 
 import (

@@ -215,8 +215,8 @@ func TestNames(t *testing.T) {
 	if err != nil || len(problems) > 0 {
 		t.Errorf("lint: %v, %v", problems, err)
 	}
-	if diff := cmp.Diff(names, namesIn(t, "../../docs/metrics.md")); diff != "" {
-		t.Errorf("docs/metrics.md (-exported +documented):\n%s", diff)
+	if diff := cmp.Diff(names, namesIn(t, "../../docs/reference/metrics.md")); diff != "" {
+		t.Errorf("docs/reference/metrics.md (-exported +documented):\n%s", diff)
 	}
 	for _, path := range []string{"../../deploy/chart/files/alerts.yaml", "../../deploy/chart/files/dashboard.json"} {
 		for _, name := range namesIn(t, path) {

@@ -16,5 +16,5 @@
 //
 // A ClusterSnapshot saves and restores a World. Forecast and ClusterSnapshot.Try run a restored World to find out when
 // workloads will start. Package replay runs traces in a World, and package playground lets a person edit one.
-// docs/simulate.md lists what is simplified.
+// docs/use/plan-and-simulate.md lists what is simplified.
 package simulate

@@ -19,18 +19,18 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// These are the titles of the sections in docs/reasons.md that list reasons.
+// These are the titles of the sections in docs/use/troubleshooting.md that list reasons.
 const (
 	workloadSection = "Reasons in the status of a workload"
 	purchaseSection = "Reasons in the status of a node purchase"
 	eventSection    = "Events that capmgr records"
 )
 
-// readReasons returns the reasons in each section of docs/reasons.md, by its title. A reason is a heading or the first
+// readReasons returns the reasons in each section of docs/use/troubleshooting.md, by its title. A reason is a heading or the first
 // cell of a row. The tests in test/scenarios check the examples on that page.
 func readReasons(t *testing.T) map[string][]string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/reasons.md")
+	text, err := os.ReadFile("../../docs/use/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,13 +45,13 @@ func readReasons(t *testing.T) map[string][]string {
 	}
 	for _, title := range []string{workloadSection, purchaseSection, eventSection} {
 		if sections[title] == nil {
-			t.Fatalf("docs/reasons.md has no section %q", title)
+			t.Fatalf("docs/use/troubleshooting.md has no section %q", title)
 		}
 	}
 	return sections
 }
 
-// TestReasonsAreDocumented compares the reasons in the code with those in docs/reasons.md, and their order.
+// TestReasonsAreDocumented compares the reasons in the code with those in docs/use/troubleshooting.md, and their order.
 func TestReasonsAreDocumented(t *testing.T) {
 	packages := listPackages(t)
 	var reasons []string
@@ -76,9 +76,9 @@ func TestReasonsAreDocumented(t *testing.T) {
 	}
 }
 
-// TestColumns evaluates the columns of the kubectl commands in docs/reasons.md.
+// TestColumns evaluates the columns of the kubectl commands in docs/use/troubleshooting.md.
 func TestColumns(t *testing.T) {
-	text, err := os.ReadFile("../../docs/reasons.md")
+	text, err := os.ReadFile("../../docs/use/troubleshooting.md")
 	if err != nil {
 		t.Fatal(err)
 	}

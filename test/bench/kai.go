@@ -21,7 +21,7 @@ const (
 	// kaiLimit is the most processor time that KAI Scheduler gets for one cycle.
 	kaiLimit = time.Minute
 	// recordedPage has the ratios that the short run compares its own with.
-	recordedPage = "docs/performance.md"
+	recordedPage = "docs/reference/benchmarks.md"
 	// shortNodes is the size of the clusters of the short run.
 	shortNodes = 48
 	// maxNodes is the most that Kubernetes supports.

@@ -61,7 +61,7 @@ func TestBlocksHaveLanguages(t *testing.T) {
 }
 
 func TestCommands(t *testing.T) {
-	p := parse("docs/metrics.md", strings.ReplaceAll(`# Title of `+"`a.b`"+`
+	p := parse("docs/reference/metrics.md", strings.ReplaceAll(`# Title of `+"`a.b`"+`
 
 See [this](#title-of-ab), `+"`[not](this)`"+` <!-- nor [this](x.md) -->.
 
@@ -90,9 +90,9 @@ no output of a command
 		t.Errorf("got the links %v and the anchors %v", p.Links, p.Anchors)
 	}
 	want := []Command{
-		{"docs/metrics.md", 9, "Title of `a.b`", "kubectl get \\\n  pods |\n  wc -l", ""},
-		{"docs/metrics.md", 12, "Title of `a.b`", "kubectl apply -f - <<EOF\nkind: Queue\n\nEOF", ""},
-		{"docs/metrics.md", 16, "Title of `a.b`", "capmgr explain raycluster/train   # why", "Running, in 5s\n"},
+		{"docs/reference/metrics.md", 9, "Title of `a.b`", "kubectl get \\\n  pods |\n  wc -l", ""},
+		{"docs/reference/metrics.md", 12, "Title of `a.b`", "kubectl apply -f - <<EOF\nkind: Queue\n\nEOF", ""},
+		{"docs/reference/metrics.md", 16, "Title of `a.b`", "capmgr explain raycluster/train   # why", "Running, in 5s\n"},
 	}
 	if got := p.Commands(); !slices.Equal(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

@@ -39,13 +39,13 @@ func TestConfigurationExamples(t *testing.T) {
 	}
 }
 
-// TestAlertsAreDocumented checks that docs/operations.md says what to do for each alert.
+// TestAlertsAreDocumented checks that docs/admin/operations.md says what to do for each alert.
 func TestAlertsAreDocumented(t *testing.T) {
 	alerts, err := os.ReadFile(root + "/deploy/chart/files/alerts.yaml")
 	if err != nil {
 		t.Fatal(err)
 	}
-	page, err := os.ReadFile(root + "/docs/operations.md")
+	page, err := os.ReadFile(root + "/docs/admin/operations.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestAlertsAreDocumented(t *testing.T) {
 	}
 	for _, m := range names {
 		if !strings.Contains(string(page), "| `"+m[1]+"` | ") {
-			t.Errorf("docs/operations.md has no row for %s", m[1])
+			t.Errorf("docs/admin/operations.md has no row for %s", m[1])
 		}
 	}
 }

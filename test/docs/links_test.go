@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"errors"
 	"io/fs"
 	"os"
 	"path"
@@ -15,6 +14,8 @@ import (
 const (
 	root  = "../.."
 	index = "docs/README.md"
+	// recordedReleases has the files of earlier releases, which refer to the pages of their time.
+	recordedReleases = root + "/test/conformance/releases"
 )
 
 func readPages(t *testing.T) map[string]*Page {
@@ -53,6 +54,9 @@ func TestLinks(t *testing.T) {
 			if !ok {
 				continue
 			}
+			if isForwarding(target) {
+				t.Errorf("%s:%d: %s has moved", p.Path, l.Line, l.Target)
+			}
 			if _, err := os.Stat(filepath.Join(root, target)); err != nil {
 				t.Errorf("%s:%d: %s does not exist", p.Path, l.Line, l.Target)
 			} else if anchor != "" && (pages[target] == nil || !pages[target].Anchors[anchor]) {
@@ -76,28 +80,28 @@ func TestPagesAreReachable(t *testing.T) {
 		}
 	}
 	for name := range pages {
-		if !seen[name] {
+		if !seen[name] && !isForwarding(name) {
 			t.Errorf("no links lead from %s to %s", index, name)
 		}
 	}
 }
 
-// TestMentionedPages checks the names of pages in code, manifests and scripts.
+// TestMentionedPages checks the pages and sections that messages, comments, manifests and scripts refer to.
 func TestMentionedPages(t *testing.T) {
-	mention := regexp.MustCompile(`\b(?:docs|deploy)/[a-zA-Z0-9_/-]+\.md\b`)
-	found := 0
+	mention := regexp.MustCompile(`\b(?:docs|deploy)/[a-zA-Z0-9_/-]+\.md\b(?:#[a-z0-9-]+)?`)
+	pages, found := readPages(t), 0
 	err := filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 		if entry.IsDir() {
 			if name != root && (strings.HasPrefix(entry.Name(), ".") ||
-				entry.Name() == "_output" || entry.Name() == "shared") {
+				entry.Name() == "_output" || entry.Name() == "shared" || name == recordedReleases) {
 				return filepath.SkipDir
 			}
 			return nil
 		}
-		if !slices.Contains([]string{".go", ".yaml", ".sh", ".tf", ".tpl", ".txt", ""}, filepath.Ext(name)) ||
+		if !slices.Contains([]string{".go", ".yaml", ".sh", ".tf", ".tpl", ".txt", ".json", ".js", ""}, filepath.Ext(name)) ||
 			!entry.Type().IsRegular() {
 			return nil
 		}
@@ -105,10 +109,10 @@ func TestMentionedPages(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, page := range mention.FindAllString(string(text), -1) {
+		for _, target := range mention.FindAllString(string(text), -1) {
 			found++
-			if _, err := os.Stat(filepath.Join(root, page)); errors.Is(err, fs.ErrNotExist) {
-				t.Errorf("%s mentions %s, which does not exist", strings.TrimPrefix(name, root+"/"), page)
+			if !exists(pages, target) || isForwarding(target) {
+				t.Errorf("%s mentions %s, which does not exist or has moved", strings.TrimPrefix(name, root+"/"), target)
 			}
 		}
 		return nil
@@ -118,5 +122,41 @@ func TestMentionedPages(t *testing.T) {
 	}
 	if found == 0 {
 		t.Error("no page is mentioned: the pattern is wrong")
+	}
+}
+
+// exists reports whether there is a page at target, which may end with the anchor of a section.
+func exists(pages map[string]*Page, target string) bool {
+	name, anchor, _ := strings.Cut(target, "#")
+	return pages[name] != nil && (anchor == "" || pages[name].Anchors[anchor])
+}
+
+// formerLinks are links that released programs and charts print, by directory. They point to the main branch, so a page
+// that forwards the reader has to stay at each of these addresses.
+var formerLinks = map[string][]string{
+	"docs": {
+		"commands.md#install", "gpus.md#bottlerocket", "install.md", "karpenter.md#eks-auto-mode", "labels.md", "ledger.md",
+		"observer.md", "reasons.md", "simulate.md", "tenancy.md", "ui.md", "usage.md",
+	},
+	"deploy/autoscaler": {"README.md"},
+	"deploy/eks":        {"README.md#encrypted-volumes"},
+}
+
+// isForwarding reports whether target is on a page that only forwards the reader.
+func isForwarding(target string) bool {
+	name, _, _ := strings.Cut(target, "#")
+	return slices.ContainsFunc(formerLinks[path.Dir(name)], func(former string) bool {
+		return strings.HasPrefix(former, path.Base(name))
+	})
+}
+
+func TestFormerLinks(t *testing.T) {
+	pages := readPages(t)
+	for dir, links := range formerLinks {
+		for _, former := range links {
+			if target := path.Join(dir, former); !exists(pages, target) {
+				t.Errorf("earlier releases link to %s, which does not exist", target)
+			}
+		}
 	}
 }

@@ -30,9 +30,9 @@ var rules = []struct {
 	{"", `git clone `, Nowhere, "needs the Internet"},
 	{"", `.* --watch\b`, Nowhere, "does not end"},
 	{"", `capmgr playground$`, Nowhere, "does not end; TestPlaygroundProgram in pkg/cli/admin starts it"},
-	{"docs/playground.md", ``, Playground, ""},
-	{"docs/getting-started-kind.md", `export PATH=`, Nowhere, "the test has its own"},
-	{"docs/getting-started-kind.md", ``, Kind, ""},
+	{"docs/start/try.md", `capmgr .*playground`, Playground, ""},
+	{"docs/start/try.md", `export PATH=`, Nowhere, "the test has its own"},
+	{"docs/start/try.md", ``, Kind, ""},
 
 	{"", `capmgr migrate kai`, Migration, ""},
 
@@ -45,12 +45,13 @@ var rules = []struct {
 	{"", `helm upgrade .*observability`, Nowhere, "needs the Prometheus Operator; make verify-alerts checks the files"},
 	{"", `capmgr (status|ui|usage|plan -f)\b`, Nowhere, "needs a pod of capmgr"},
 	{"", `kubectl .* eks test-launch`, Nowhere, "needs a pod of capmgr; TestTestLaunch in test/e2e runs the command"},
-	{"", `kubectl .* /capmgr version`, Nowhere, "needs a pod of capmgr"},
 	{"", `kubectl port-forward |curl `, Nowhere, "needs a real Ray head"},
 
-	{"docs/karpenter.md", `kubectl apply .*nodepool.yaml`, Nowhere, "needs Karpenter's provider for AWS"},
-	{"docs/karpenter.md", `kubectl (wait rayjob|logs)`, Nowhere, "needs a real Ray head"},
-	{"docs/karpenter.md", `kubectl |capmgr `, Karpenter, ""},
+	{"docs/nodes/karpenter.md", `kubectl apply .*nodepool.yaml`, Nowhere, "needs Karpenter's provider for AWS"},
+	{"docs/nodes/karpenter.md", `kubectl (wait rayjob|logs)`, Nowhere, "needs a real Ray head"},
+	{"docs/nodes/karpenter.md", `kubectl |capmgr `, Karpenter, ""},
+
+	{"docs/admin/upgrade.md", ``, Upgrade, ""},
 
 	{"", `capmgr check `, Offline, ""},
 	{"", `helm `, Installation, ""},
@@ -60,7 +61,7 @@ var rules = []struct {
 // Place returns the test that runs a command, or Nowhere with the reason. The place is "" if there is no rule for the
 // command.
 func (c Command) Place() (place Place, reason string) {
-	if c.Page == "docs/upgrade.md" || c.Section == "Without Helm" {
+	if c.Section == "Without Helm" {
 		return Upgrade, ""
 	}
 	for _, r := range rules {

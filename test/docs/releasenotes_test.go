@@ -24,7 +24,7 @@ func TestReleaseNotes(t *testing.T) {
 
 ### Budgets
 
-- See [budgets](docs/budgets.md#idle-gpus), [older releases](#v100) and [SemVer](https://semver.org).
+- See [budgets](docs/admin/teams.md#monthly-budgets), [older releases](#v100) and [SemVer](https://semver.org).
 
 ## v1.1.0
 
@@ -42,7 +42,7 @@ func TestReleaseNotes(t *testing.T) {
 		return string(out), err
 	}
 	for version, want := range map[string]string{
-		"v1.2.3": "### Budgets\n\n- See [budgets](" + files + "docs/budgets.md#idle-gpus), " +
+		"v1.2.3": "### Budgets\n\n- See [budgets](" + files + "docs/admin/teams.md#monthly-budgets), " +
 			"[older releases](" + files + "CHANGELOG.md#v100) and [SemVer](https://semver.org).\n",
 		"v1.0.0": "- This is the first release.\n",
 	} {

@@ -45,7 +45,7 @@ const (
 var otherWork = []struct {
 	title, user string
 	object      client.Object
-	breaksRules bool // The request breaks the rules in docs/tenancy.md.
+	breaksRules bool // The request breaks the rules in docs/admin/security.md.
 }{
 	{"the device plugin, installed as in NVIDIA's README", admin, devicePlugin(), false},
 	{"its pods", daemonSets, devicePluginPod(), false},

@@ -23,7 +23,7 @@ import (
 )
 
 // gettingStarted is the page that has a cluster of its own.
-const gettingStarted = "docs/getting-started-eks.md"
+const gettingStarted = "docs/start/eks.md"
 
 // TestGuides runs the commands in the documentation that need a cluster, and compares their output with the pages. The
 // cluster is set up from deploy/eks, with stand-ins for everything else that the pages expect.

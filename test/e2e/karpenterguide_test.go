@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-// TestKarpenterGuide follows docs/karpenter.md with the real Karpenter, which simulates only the cloud.
+// TestKarpenterGuide follows docs/nodes/karpenter.md with the real Karpenter, which simulates only the cloud.
 func TestKarpenterGuide(t *testing.T) {
 	if os.Getenv("CAPMGR_KARPENTER") == "" {
 		t.Skip("requires Karpenter: run make test-karpenter")
@@ -53,5 +53,5 @@ func TestKarpenterGuide(t *testing.T) {
 		t.Fatalf("test-launch has failed:\n%s", out)
 	}
 	karpenterEnv{&autoscalerEnv{testEnv: s}}.waitForClaims(t, "gpu", 0)
-	s.follow(t, documentedCommands(t, docs.Karpenter)["docs/karpenter.md"])
+	s.follow(t, documentedCommands(t, docs.Karpenter)["docs/nodes/karpenter.md"])
 }

@@ -20,12 +20,12 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-// TestMovingFromKAI follows docs/moving-from-kai.md to capmgr and back again, while pods share GPUs. None of these pods
+// TestMovingFromKAI follows docs/admin/migrate.md to capmgr and back again, while pods share GPUs. None of these pods
 // may be stopped.
 func TestMovingFromKAI(t *testing.T) {
 	t.Parallel()
 	s, env := newKAIEnv(t)
-	commands := documentedCommands(t, docs.Migration)["docs/moving-from-kai.md"]
+	commands := documentedCommands(t, docs.Migration)["docs/admin/migrate.md"]
 	if len(commands) != 4 {
 		t.Fatalf("the page has %d commands, want two for each way", len(commands))
 	}
@@ -41,11 +41,20 @@ func TestMovingFromKAI(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// The page shows only an outline of each preview.
+	preview := func(c docs.Command, file string) {
+		t.Helper()
+		must(run(c, ""))
+		whole, err := os.ReadFile(filepath.Join("testdata", "kai", file))
+		must(err)
+		c.Output = string(whole)
+		must(run(c, ""))
+	}
 	waiting := map[string]string{"chat": "", "eval": "", "notebook": "pending", "embed-0": "pending"}
 	s.awaitSharing(t, waiting, "a", "b", "c")
 	chat := s.podsOfAllNamespaces(t)["chat"].UID
 	must(run(commands[1], "n y y y y")) // After the answer "no", no step is taken.
-	must(run(commands[0], ""))
+	preview(commands[0], "preview.txt")
 
 	if err := run(commands[1], "y y y y y"); err == nil || !strings.Contains(err.Error(), "pod/ml/notebook stays") {
 		t.Fatalf("before the webhook answers: %v", err)
@@ -61,7 +70,7 @@ func TestMovingFromKAI(t *testing.T) {
 	running := map[string]string{"chat": "", "notebook": "GPU-a", "embed-0": "own"}
 	s.awaitSharing(t, running, "a")
 
-	must(run(commands[2], ""))
+	preview(commands[2], "preview-back.txt")
 	must(manager.Stop(t.Context())) // it runs as a process
 	before := s.podsOfAllNamespaces(t)
 	must(run(commands[3], "y y y"))

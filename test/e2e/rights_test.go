@@ -28,7 +28,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// TestRights checks the section "Who sees what" in docs/tenancy.md. Each user tries every page and command, and must
+// TestRights checks the section "Who sees what" in docs/admin/security.md. Each user tries every page and command, and must
 // not be shown any name, price or command that the API server would refuse them.
 func TestRights(t *testing.T) {
 	t.Parallel()

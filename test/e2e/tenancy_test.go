@@ -26,7 +26,7 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-var updateTenancy = flag.Bool("update", false, "update the table in docs/security.md")
+var updateTenancy = flag.Bool("update", false, "update the table in docs/admin/security.md")
 
 // tenantIdentity is a user of a shared cluster.
 type tenantIdentity struct {
@@ -168,7 +168,7 @@ func gpuPod(namespace string, change func(*corev1.Pod)) *corev1.Pod {
 }
 
 // TestTenancy determines who may do what, with and without the admission policies, and compares the result with
-// docs/security.md.
+// docs/admin/security.md.
 func TestTenancy(t *testing.T) {
 	t.Parallel()
 	s := newEnv(t)
@@ -197,7 +197,7 @@ func TestTenancy(t *testing.T) {
 	for k, r := range tenantRequests {
 		table.WriteString("| " + r.title + " | " + rows[k] + "\n")
 	}
-	compareSection(t, filepath.Join(s.Root, "docs", "security.md"), table.String())
+	compareSection(t, filepath.Join(s.Root, "docs", "admin", "security.md"), table.String())
 	s.checkPodsOfCapmgr(t)
 }
 
@@ -277,7 +277,7 @@ func (s *testEnv) tenantOutcomes(t *testing.T) (rows []string, denying map[strin
 	return rows, denying
 }
 
-// grantTenantRoles gives the identities the roles of docs/tenancy.md.
+// grantTenantRoles gives the identities the roles of docs/admin/teams.md.
 func (s *testEnv) grantTenantRoles(t *testing.T) {
 	t.Helper()
 	for _, namespace := range []string{"team-a", "team-b"} {

@@ -117,7 +117,7 @@ func TestUpgradeOfInstallation(t *testing.T) {
 	t.Run("last release", func(t *testing.T) {
 		dir, b := checkOut(t, releases.Last), startControlPlane(t)
 		b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace", "--set=replicas=3")
-		for _, c := range section(t, "docs/operations.md", "Upgrade") { // it ends with a rollback
+		for _, c := range section(t, "docs/admin/upgrade.md", "Upgrade") { // it ends with a rollback
 			b.run(t, []docs.Command{c}, "test/conformance/releases/"+releases.Last+"/config-eks.yaml")
 			got := b.kubectl(t, "-n=capmgr-system", "get", "deployment/capmgr", "-o=jsonpath={.spec.replicas}")
 			if got != "3" {
@@ -132,7 +132,7 @@ func TestUpgradeOfInstallation(t *testing.T) {
 		b := startControlPlane(t)
 		b.kubectl(t, "apply", "--server-side", "-f",
 			filepath.Join(b.root, "test", "conformance", "releases", "c3e290f", "capmgr.yaml"))
-		b.run(t, section(t, "docs/upgrade.md", "Upgrade from c3e290f"), "test/conformance/releases/c3e290f/config-eks.yaml")
+		b.run(t, section(t, "docs/admin/upgrade.md", "Upgrade from c3e290f"), "test/conformance/releases/c3e290f/config-eks.yaml")
 		left := b.kubectl(t, "-n=capmgr-system", "get",
 			"roles,rolebindings,clusterroles,clusterrolebindings,deployments",
 			"--selector=app.kubernetes.io/managed-by!=Helm", "-o=name")
@@ -145,11 +145,11 @@ func TestUpgradeOfInstallation(t *testing.T) {
 	t.Run("without Helm", func(t *testing.T) {
 		requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 		b := startControlPlane(t)
-		b.run(t, section(t, "docs/install.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.run(t, section(t, "docs/start/install.md", "Without Helm"), "deploy/eks/config.yaml")
 		b.runDefaultQueueJob(t)
 		b.kubectl(t, "-n=capmgr-system", "get", "queue/default", "deployment/capmgr")
 		b.checkWarningsOfRenamed(t)
-		b.run(t, section(t, "docs/operations.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.run(t, section(t, "docs/admin/upgrade.md", "Without Helm"), "deploy/eks/config.yaml")
 		b.checkPolicies(t, "an upgrade of a new installation", warns)
 	})
 }

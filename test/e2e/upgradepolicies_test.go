@@ -60,7 +60,7 @@ func (b *controlPlane) awaitDenials(t *testing.T) {
 func testUpgradeOfEnforcedRules(t *testing.T) {
 	dir, b := checkOut(t, enforcingRelease), startControlPlane(t)
 	b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace")
-	b.run(t, slices.DeleteFunc(section(t, "docs/operations.md", "Upgrade"), func(c docs.Command) bool {
+	b.run(t, slices.DeleteFunc(section(t, "docs/admin/upgrade.md", "Upgrade"), func(c docs.Command) bool {
 		return strings.HasPrefix(c.Text, "helm rollback")
 	}), "test/conformance/releases/"+enforcingRelease+"/config-eks.yaml")
 	b.checkPolicies(t, "the documented upgrade", denies)
@@ -88,7 +88,7 @@ func testUpgradeOfEnforcedRulesWithoutHelm(t *testing.T) {
 		return err == nil, fmt.Sprint(err), nil
 	})
 	for _, upgrade := range []string{"the first upgrade", "the second upgrade"} {
-		b.run(t, section(t, "docs/operations.md", "Without Helm"), "deploy/eks/config.yaml")
+		b.run(t, section(t, "docs/admin/upgrade.md", "Without Helm"), "deploy/eks/config.yaml")
 		b.checkPolicies(t, upgrade, denies)
 	}
 	b.awaitDenials(t)

@@ -17,7 +17,7 @@ trap 'kind delete cluster --quiet --name capmgr' EXIT
 kind delete cluster --quiet --name capmgr # of a run that was killed
 
 # section runs the commands in a section of the guide, and compares their output with it.
-section() { follow docs/getting-started-kind.md "$1" || fail "the section \"$1\" of docs/getting-started-kind.md"; }
+section() { follow docs/start/try.md "$1" || fail "the section \"$1\" of docs/start/try.md"; }
 
 deploy/kind/up.sh || fail 'deploy/kind/up.sh failed'
 pass 'the RayCluster runs'

@@ -1,5 +1,5 @@
 // Package alerts checks the alerts and the dashboard in deploy/chart/files with Prometheus' own libraries. The tests in
-// pkg/metrics compare docs/metrics.md with the metrics that capmgr exports.
+// pkg/metrics compare docs/reference/metrics.md with the metrics that capmgr exports.
 package alerts
 
 import (
@@ -62,10 +62,10 @@ func TestDashboard(t *testing.T) {
 	}
 }
 
-// documentedMetrics returns the label names of each time series in docs/metrics.md.
+// documentedMetrics returns the label names of each time series in docs/reference/metrics.md.
 func documentedMetrics(t *testing.T) map[string][]string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/metrics.md")
+	text, err := os.ReadFile("../../docs/reference/metrics.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func documentedMetrics(t *testing.T) map[string][]string {
 		series[row[1]] = labels
 	}
 	if len(series) < 2 {
-		t.Fatal("docs/metrics.md has no metrics")
+		t.Fatal("docs/reference/metrics.md has no metrics")
 	}
 	return series
 }

@@ -1,4 +1,4 @@
-# Alerting rules for Prometheus. docs/metrics.md describes the metrics.
+# Alerting rules for Prometheus. docs/reference/metrics.md describes the metrics.
 groups:
 - name: capmgr
   rules:
@@ -60,7 +60,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Pods of other schedulers in namespace {{ $labels.namespace }} use {{ $value }} GPUs.
-      description: They do not count against any queue, and use capacity that may have been launched for others. docs/tenancy.md has a policy against them.
+      description: They do not count against any queue, and use capacity that may have been launched for others. docs/admin/security.md has a policy against them.
 
   - alert: CapmgrQueueBelowFairShare
     expr: |
@@ -78,4 +78,4 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: The ledger cannot be saved, or a part of it is damaged.
-      description: The log of the leader has the error. docs/ledger.md says what happens to damaged data.
+      description: The log of the leader has the error. docs/admin/operations.md#the-ledger says what happens to damaged data.

@@ -73,7 +73,7 @@ spec:
   - expression: size(variables.{{ . }}Typos) == 0
     messageExpression: >-
       'capmgr ignores unknown {{ . }}s: ' + variables.{{ . }}Typos.join(', ') +
-      '; see https://github.com/capmgr/capmgr/blob/main/docs/labels.md'
+      '; see https://github.com/capmgr/capmgr/blob/main/docs/reference/labels.md'
   {{- end }}
   - expression: size(variables.notLabels) == 0
     messageExpression: "'capmgr ignores these labels, which must be annotations: ' + variables.notLabels.join(', ')"

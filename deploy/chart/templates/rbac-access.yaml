@@ -31,7 +31,7 @@ subjects:
   name: capmgr
   namespace: {{ .Release.Namespace }}
 ---
-# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/tenancy.md.
+# This role is for users who may see all nodes, queues and costs. It is not bound by default. See docs/admin/security.md.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -26,7 +26,7 @@ subjects:
   name: capmgr
   namespace: {{ .Release.Namespace }}
 ---
-# This role is for Prometheus. It is not bound by default. See docs/metrics.md.
+# This role is for Prometheus. It is not bound by default. See docs/admin/operations.md#collect-metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

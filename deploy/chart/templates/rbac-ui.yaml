@@ -1,5 +1,5 @@
 # This role is for users of `capmgr status` and `capmgr ui`, which connect to the capmgr pods. It is not bound by
-# default. See docs/ui.md.
+# default. See docs/admin/teams.md#give-a-team-access-to-capmgr.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:

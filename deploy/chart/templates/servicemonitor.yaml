@@ -1,5 +1,5 @@
 {{- if .Values.observability.serviceMonitor }}
-# Prometheus needs the permission to read the metrics: see docs/metrics.md.
+# Prometheus needs the permission to read the metrics: see docs/admin/operations.md#collect-metrics.
 apiVersion: v1
 kind: Service
 metadata:

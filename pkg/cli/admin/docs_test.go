@@ -52,9 +52,9 @@ func TestDocumentedCommands(t *testing.T) {
 	}
 }
 
-// TestSpotForOneTeam tries the configuration in docs/teams.md.
+// TestSpotForOneTeam tries the configuration in docs/admin/teams.md.
 func TestSpotForOneTeam(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/teams.md")
+	page, err := os.ReadFile("../../../docs/admin/teams.md")
 	if err != nil {
 		t.Fatal(err)
 	}

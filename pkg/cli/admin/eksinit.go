@@ -126,7 +126,7 @@ func (o eksInit) configure(found aws.Cluster) error {
 	}
 	o.printSkipped(skipped)
 	if len(groups) == 0 {
-		fmt.Fprintln(o.notes, version.WithLinks("\nSee deploy/eks/README.md for what capmgr needs."))
+		fmt.Fprintln(o.notes, version.WithLinks("\nSee docs/nodes/auto-scaling-groups.md for what capmgr needs."))
 		return cli.ExitCode(1)
 	}
 	fmt.Fprintf(o.notes, `
@@ -138,7 +138,7 @@ Save the configuration as config.yaml. Then see what to change in AWS and in the
     --set image.repository=REGISTRY/capmgr
 
 %s
-`, o.cluster, strings.Join(instanceTypesOf(groups), " "), version.WithLinks("Run the last two in a checkout. To build the image, see docs/install.md."))
+`, o.cluster, strings.Join(instanceTypesOf(groups), " "), version.WithLinks("Run the last two in a checkout. To build the image, see docs/start/install.md."))
 	return nil
 }
 
@@ -365,6 +365,6 @@ output "capmgr_config" {
   value = module.capmgr.capmgr_config
 }
 
-See deploy/eks/README.md for what the module needs, and for other ways.
+See docs/nodes/auto-scaling-groups.md for what the module needs, and for other ways.
 `, o.cluster, strings.Join(subnets, ", "), perHour(dollars(price("g5.xlarge"))), perHour(dollars(price("g5.12xlarge"))))
 }

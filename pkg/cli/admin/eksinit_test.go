@@ -167,7 +167,7 @@ func TestEKSInitWithoutNodeGroups(t *testing.T) {
 	}{
 		"without GPUs": {[]fakeaws.GroupConfig{system}, []string{
 			"have no GPUs: system.", `{ us-east-1b = "subnet-us-east-1b" }`,
-			`"g5.xlarge"   = 4 # 1 GPU (A10G), $1.006 per hour`, "deploy/eks/README.md"}},
+			`"g5.xlarge"   = 4 # 1 GPU (A10G), $1.006 per hour`, "docs/nodes/auto-scaling-groups.md"}},
 		"unknown cluster": {nil, []string{
 			"No Auto Scaling group in us-east-1 has a tag of the cluster ray-prod.", `{ us-east-1a = "SUBNET_ID" }`,
 		}},

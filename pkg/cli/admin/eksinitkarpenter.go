@@ -87,11 +87,11 @@ func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Pro
 		fmt.Fprintln(o.notes, "- "+version.WithLinks(note))
 	}
 	if len(pools) == 0 {
-		fmt.Fprintln(o.notes, version.WithLinks("\nSee docs/karpenter.md for a NodePool with GPUs."))
+		fmt.Fprintln(o.notes, version.WithLinks("\nSee docs/nodes/karpenter.md for a NodePool with GPUs."))
 		return cli.ExitCode(1)
 	}
 	fmt.Fprint(o.out, nodePoolConfig(pools))
-	fmt.Fprintln(o.notes, version.WithLinks("\nSave the configuration as config.yaml, and install capmgr with it: see docs/karpenter.md."))
+	fmt.Fprintln(o.notes, version.WithLinks("\nSave the configuration as config.yaml, and install capmgr with it: see docs/nodes/karpenter.md."))
 	return nil
 }
 

@@ -24,12 +24,12 @@ var update = flag.Bool("update", false, "update the outputs in the documentation
 // console is a block of commands with their output.
 var console = regexp.MustCompile("(?s)```console\n(.*?)```")
 
-// TestExamples runs the commands of two pages, and compares their output with the one there. They need no cluster.
+// TestExamples runs commands from the manual and from testdata, and compares their output with the one there. They need no cluster.
 func TestExamples(t *testing.T) {
 	exampleSnapshot(t)
-	t.Run("plan", func(t *testing.T) { checkExamples(t, "docs/plan.md", 4) })
-	t.Run("simulate", func(t *testing.T) {
-		checkExamples(t, "docs/simulate.md", 2)
+	t.Run("manual", func(t *testing.T) { checkExamples(t, "docs/use/plan-and-simulate.md", 2) })
+	t.Run("others", func(t *testing.T) {
+		checkExamples(t, "pkg/cli/admin/testdata/examples.txt", 4)
 		checkPage(t, "week.html")
 	})
 }
@@ -37,16 +37,17 @@ func TestExamples(t *testing.T) {
 // checkExamples runs the commands of a page in a new working directory.
 func checkExamples(t *testing.T, name string, leastCommands int) {
 	t.Helper()
-	page, err := filepath.Abs("../../../" + name)
+	root, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)
 	}
+	page := filepath.Join(root, name)
 	documented, err := os.ReadFile(page)
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	if err := os.Symlink(filepath.Dir(page), filepath.Join(dir, "docs")); err != nil {
+	if err := os.Symlink(filepath.Join(root, "docs"), filepath.Join(dir, "docs")); err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(dir)
@@ -145,9 +146,9 @@ func checkPage(t *testing.T, name string) {
 	}
 }
 
-// TestDocumentedFields: docs/json.md has every field of the JSON that commands print.
+// TestDocumentedFields: docs/reference/formats.md has every field of the JSON that commands print.
 func TestDocumentedFields(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/json.md")
+	page, err := os.ReadFile("../../../docs/reference/formats.md")
 	if err != nil {
 		t.Fatal(err)
 	}

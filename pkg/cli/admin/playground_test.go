@@ -251,7 +251,7 @@ func TestPlaygroundProgram(t *testing.T) {
 	if err := errors.Join(err, os.Symlink(program, filepath.Join(cmd.Dir, "capmgr"))); err != nil {
 		t.Fatal(err)
 	}
-	for _, c := range pages["docs/playground.md"] {
+	for _, c := range pages["docs/start/try.md"] {
 		if err := c.Run(t.Context(), cmd.Dir, append(os.Environ(), "PATH="+cmd.Dir+":"+os.Getenv("PATH"))); err != nil {
 			t.Error(err)
 		}

@@ -52,7 +52,9 @@ func newSimulateCommand() *cobra.Command {
 with three other systems on the same node groups: a gang scheduler with Cluster Autoscaler, kube-scheduler with Cluster
 Autoscaler, and a gang scheduler with Karpenter.
 
-It needs no cluster and no cloud account. For the columns of a trace and what is simulated, see docs/simulate.md.`,
+It needs no cluster and no cloud account.
+For the columns of a trace, see docs/reference/formats.md#the-trace
+For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 		Example: `  capmgr simulate --trace week.csv --config config.yaml --page week.html
   capmgr simulate --trace week.csv --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,

@@ -90,7 +90,7 @@ func (d *Doctor) inspectGroups(ctx context.Context) ([]autoScalingGroup, error) 
 	return groups, nil
 }
 
-// checkAutoScalingGroups compares the groups with the section "Node groups" of deploy/eks/README.md.
+// checkAutoScalingGroups compares the groups with the section "Node groups" of docs/nodes/auto-scaling-groups.md.
 func (d *Doctor) checkAutoScalingGroups(ctx context.Context) ([]Finding, error) {
 	groups, err := d.autoScalingGroups(ctx)
 	if err != nil {

@@ -322,11 +322,11 @@ func TestMistakes(t *testing.T) {
 		"GPUs for kube-scheduler": {pod(func(p *corev1.Pod) {
 			p.Spec.Containers[0].Resources.Limits = corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
 		}), Info, "policies.enforce=true would deny pods with GPUs that capmgr does not schedule, " +
-			"which belong to replicaset/vllm in namespace chat", "docs/tenancy.md"},
+			"which belong to replicaset/vllm in namespace chat", "docs/admin/security.md"},
 		"GPUs by a variable": {pod(func(p *corev1.Pod) {
 			p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}}
 		}), Info, "would deny pods that open GPUs by NVIDIA_VISIBLE_DEVICES, " +
-			"which belong to replicaset/vllm in namespace chat", "docs/tenancy.md"},
+			"which belong to replicaset/vllm in namespace chat", "docs/admin/security.md"},
 		"queue without permission": {func(s *setup) {
 			pod(func(p *corev1.Pod) { p.Labels = map[string]string{v1alpha1.QueueLabel: "team-a"} })(s)
 			s.objects["rolebinding/edit"] = &rbacv1.RoleBinding{
@@ -337,7 +337,7 @@ func TestMistakes(t *testing.T) {
 				},
 			}
 		}, Info, "would deny workloads in queues that their users may not use: user alice in queue team-a",
-			"docs/tenancy.md"},
+			"docs/admin/security.md"},
 		"missing policy for tokens": {remove("policybinding/capmgr-ray-tokens"), Warning,
 			"capmgr does not query the heads of RayClusters with tokens", "helm upgrade --install capmgr"},
 		"changed PriorityClass": {

@@ -101,7 +101,7 @@ func CheckNodePool(name string, g cloud.NodeGroup) (findings []Finding) {
 			Object:   "nodepool/" + name,
 			Message: "belongs to EKS Auto Mode. AWS does not document whether it launches NodeClaims that others create, " +
 				"and it replaces every node after at most 21 days, even under a running gang",
-			Remedy: "Run capmgr eks test-launch. If that fails, use the provider unschedulable-pods: see docs/karpenter.md#eks-auto-mode",
+			Remedy: "Run capmgr eks test-launch. If that fails, use the provider unschedulable-pods: see docs/nodes/karpenter.md#eks-auto-mode",
 		})
 	}
 	if !slices.ContainsFunc(g.Template.Taints, func(t cloud.Taint) bool { return t.Effect != string(corev1.TaintEffectPreferNoSchedule) }) {
@@ -125,7 +125,7 @@ func (d *Doctor) tryNodeClaim(ctx context.Context, g observedGroup) []Finding {
 		f.Severity, f.Message = Unknown, "could not create a NodeClaim as a dry run: "+text
 	case errors.Is(err, cloud.ErrRejected):
 		f.Severity, f.Message = Error, "a NodeClaim was refused in a dry run: "+text
-		f.Remedy = "Remove the cause, or use the provider unschedulable-pods: see deploy/autoscaler/README.md"
+		f.Remedy = "Remove the cause, or use the provider unschedulable-pods: see docs/nodes/karpenter.md#without-nodeclaims"
 	default:
 		return nil
 	}
@@ -148,6 +148,6 @@ func (d *Doctor) checkAutoMode(ctx context.Context) ([]Finding, error) {
 		Severity: Info,
 		Object:   "node/" + nodes.Items[0].Name,
 		Message:  "belongs to EKS Auto Mode, which replaces every node after at most 21 days, even under a running gang",
-		Remedy:   "Let long workloads save checkpoints: see docs/karpenter.md#eks-auto-mode",
+		Remedy:   "Let long workloads save checkpoints: see docs/nodes/karpenter.md#eks-auto-mode",
 	}}, nil
 }

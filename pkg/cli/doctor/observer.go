@@ -22,7 +22,7 @@ func (d *Doctor) checkObserver(context.Context) ([]Finding, error) {
 	return []Finding{{
 		Severity: Info,
 		Message:  "capmgr only observes this cluster, so the setup for scheduling and buying nodes was not checked",
-		Remedy:   "To let capmgr take over, see docs/observer.md",
+		Remedy:   "To let capmgr take over, see docs/start/install.md#observe-first",
 	}}, nil
 }
 

@@ -52,7 +52,7 @@ func (d *Doctor) checkPolicies(ctx context.Context) ([]Finding, error) {
 			Severity: Warning,
 			Object:   "validatingadmissionpolicybinding/" + strings.Join(missing, ","),
 			Message: "does not exist: users can use the queues, priority classes and nodes of others, " +
-				"as docs/tenancy.md describes",
+				"as docs/admin/security.md describes",
 			Remedy: "If several teams use the cluster, run: " + d.enforcePolicies(),
 		})
 	}
@@ -77,7 +77,7 @@ func (d *Doctor) checkPolicies(ctx context.Context) ([]Finding, error) {
 		findings = append(findings, Finding{
 			Severity: Info,
 			Message:  "policies.enforce=true would deny " + v,
-			Remedy:   "See docs/tenancy.md",
+			Remedy:   "See docs/admin/security.md",
 		})
 	}
 	return findings, err

@@ -43,8 +43,8 @@ func TestMistakesInQueues(t *testing.T) {
 func TestReportSaysWhereFilesAre(t *testing.T) {
 	for remedy, want := range map[string]bool{
 		applyCRD: true,
-		"See https://github.com/capmgr/capmgr/blob/main/deploy/eks/README.md": false,
-		"kubectl -n capmgr-system logs deploy/capmgr":                         false,
+		"See https://github.com/capmgr/capmgr/blob/main/docs/nodes/auto-scaling-groups.md": false,
+		"kubectl -n capmgr-system logs deploy/capmgr":                                      false,
 	} {
 		var out strings.Builder
 		Fprint(&out, Report{Findings: []Finding{{Remedy: remedy}}})

@@ -46,7 +46,7 @@ func (d *Doctor) checkSchedulers(ctx context.Context) ([]Finding, error) {
 	return append(findings, others...), err
 }
 
-// checkClusterAutoscaler checks the flags that deploy/autoscaler/README.md requires.
+// checkClusterAutoscaler checks the flags that docs/nodes/cluster-autoscaler.md requires.
 func (d *Doctor) checkClusterAutoscaler(ctx context.Context) ([]Finding, error) {
 	autoscalers, err := d.programs(ctx, "cluster-autoscaler")
 	if err != nil {

@@ -60,7 +60,7 @@ func checkSharingOnBottlerocket(nodes []corev1.Node, groups []observedGroup) []F
 		Message: "uses Bottlerocket, which by default ignores NVIDIA_VISIBLE_DEVICES in unprivileged containers: " +
 			"pods that request a part of a GPU will not get one. Whole GPUs are not affected",
 		Remedy: "To share GPUs, use Amazon Linux, or set visible-devices-envvar-when-unprivileged and the other settings in " +
-			"docs/gpus.md#bottlerocket",
+			"docs/use/gpus.md#bottlerocket",
 	}}
 }
 

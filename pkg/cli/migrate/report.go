@@ -235,7 +235,7 @@ func (c *Cluster) settingDifferences() (found []Difference) {
 	}
 	return append(found, Difference{
 		"Users get a warning for queues and priority classes that no role lets them use. Nothing is refused.",
-		"Grant the verb `use` before you set policies.enforce: see docs/tenancy.md"})
+		"Grant the verb `use` before you set policies.enforce: see docs/admin/security.md#enforce-the-policies"})
 }
 
 func hasVariable(p *corev1.Pod, name string) bool {

@@ -7,6 +7,10 @@
 //
 // The provider keeps no state. The names of a launch's NodeClaims follow from its token, and the node group of a NodeClaim
 // follows from its requirements.
+//
+// It therefore knows only what the NodeClaims say. An instance that is lost before its node registers counts as booting, and is
+// charged, until the provision timeout. An instance is missing from the count for maxNewNodesPerHour if Karpenter launches it just
+// as its NodeClaim is given up, or if it is lost before any manager has recorded the launch.
 package karpenter
 
 import (

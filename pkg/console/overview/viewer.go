@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Viewer describes a user's permissions in the cluster. docs/tenancy.md explains what each of them lets the user see.
+// Viewer describes a user's permissions in the cluster. docs/admin/security.md explains what each of them lets the user see.
 type Viewer struct {
 	// Namespaces reports whether the user may list the pods of a namespace.
 	Namespaces func(namespace string) bool

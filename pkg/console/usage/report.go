@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Report is the usage during a period. Its JSON is the output of `capmgr usage -o json`, which docs/usage.md describes.
+// Report is the usage during a period. Its JSON is the output of `capmgr usage -o json`, which docs/reference/formats.md describes.
 type Report struct {
 	// From and To are the part of the requested period that the ledger covers. They are equal if there is none.
 	From time.Time       `json:"from"`

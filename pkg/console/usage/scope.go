@@ -12,7 +12,7 @@ import (
 // Hidden replaces the name of a queue or namespace whose cost a viewer may see only as part of a sum.
 const Hidden = "(hidden)"
 
-// scope is the part of the ledger that a viewer may see. It applies the rules of docs/tenancy.md.
+// scope is the part of the ledger that a viewer may see. It applies the rules of docs/admin/security.md.
 type scope struct {
 	overview.Viewer
 	// ownQueues are the queues in which the viewer has workloads, or has been charged in this month.

@@ -7,8 +7,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Reader is a user or a namespace for whom messages are rendered. It applies the rule in docs/tenancy.md: objects that the reader may
-// not list are not named, except for the queues and nodes of the reader's own workloads. It is not safe for concurrent use.
+// Reader is a user or a namespace for whom messages are rendered. It applies the rule in docs/admin/security.md: objects that the reader
+// may not list are not named, except for the queues and nodes of the reader's own workloads. It is not safe for concurrent use.
 type Reader struct {
 	Snapshot *snapshot.Snapshot
 

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Reason says why a gang is in its current state. The list of reasons is closed, and docs/reasons.md explains each of them.
+// Reason says why a gang is in its current state. The list of reasons is closed, and docs/use/troubleshooting.md explains each of them.
 type Reason string
 
 // Every reason except Running says why a gang does not run.

@@ -64,10 +64,10 @@ func TestFairShare(t *testing.T) {
 		"the remainder to the older queue": {func(a, _ *snapshot.Queue) {
 			a.Quota.MilliGPU, a.Created = 1000, now
 		}, 8, 8, 4, 4},
-		"the first row of docs/concepts.md": {
+		"the first row of docs/start/concepts.md": {
 			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 8, 8, 5, 3,
 		},
-		"the second row of docs/concepts.md": {
+		"the second row of docs/start/concepts.md": {
 			func(a, b *snapshot.Queue) { a.Quota.MilliGPU, b.Quota.MilliGPU = 4000, 2000 }, 1, 8, 1, 7,
 		},
 	} {

@@ -14,7 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// Trial is what would happen to a workload if it were created. docs/json.md describes its JSON.
+// Trial is what would happen to a workload if it were created. docs/reference/formats.md describes its JSON.
 type Trial struct {
 	// Time is the time of the state that was simulated.
 	Time      time.Time  `json:"time"`

@@ -4,7 +4,7 @@ import "testing"
 
 func TestWithLinks(t *testing.T) {
 	for _, c := range []struct{ version, text, want string }{
-		{"1070ff0", "See docs/tenancy.md.", "See " + repository + "/blob/main/docs/tenancy.md."},
+		{"1070ff0", "See docs/admin/security.md.", "See " + repository + "/blob/main/docs/admin/security.md."},
 		{"1070ff0", "helm upgrade capmgr deploy/chart --wait", "helm upgrade capmgr deploy/chart --wait"},
 		{"v1.2.3", "capmgr deploy/chart --wait", "capmgr oci://ghcr.io/capmgr/charts/capmgr --version 1.2.3 --wait"},
 		{"v1.2.3", "-f deploy/chart/crds", "-f " + repository + "/releases/download/v1.2.3/capmgr-crds.yaml"},

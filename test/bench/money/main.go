@@ -1,5 +1,5 @@
 // Command money compares the cost and the waits of capmgr, as installed, with the baselines of package replay. It prints its results
-// as Markdown, draws the picture of docs/cost.md, and fails if capmgr misses a goal.
+// as Markdown, draws the picture of docs/reference/benchmarks.md, and fails if capmgr misses a goal.
 //
 //	money [flags] FOLDER    measures the five published workloads, whose traces are in the folder
 //	money [flags] FILE...   measures other traces

@@ -23,7 +23,7 @@ type workload struct {
 	skipsSmallNodes bool
 }
 
-// published are the workloads of docs/cost.md. Each has a CSV file with its name.
+// published are the workloads of docs/reference/benchmarks.md. Each has a CSV file with its name.
 var published = []workload{
 	{name: "philly-oct", scarceNodes: 40},
 	{name: "philly-dec", scarceNodes: 40},

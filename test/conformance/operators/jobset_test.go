@@ -70,13 +70,13 @@ spec: {replicatedJobs: [{name: worker, replicas: 2, template: {spec: {parallelis
 // documentedFailurePolicy returns the podFailurePolicy that the documentation recommends, as a field of a flow mapping.
 func documentedFailurePolicy(t *testing.T) string {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/workloads.md")
+	page, err := os.ReadFile("../../../docs/use/other-workloads.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	rule := regexp.MustCompile(`podFailurePolicy:\s+rules:\s+- (\{.*\})\n`).FindSubmatch(page)
 	if rule == nil {
-		t.Fatal("docs/workloads.md shows no podFailurePolicy")
+		t.Fatal("docs/use/other-workloads.md shows no podFailurePolicy")
 	}
 	return fmt.Sprintf("podFailurePolicy: {rules: [%s]}", rule[1])
 }

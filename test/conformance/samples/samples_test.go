@@ -1,5 +1,5 @@
 // Package samples applies the samples of KubeRay, KAI Scheduler and other operators, and compares the results with
-// docs/samples.md.
+// README.md.
 package samples
 
 import (
@@ -26,7 +26,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-var update = flag.Bool("update", false, "update the table in docs/samples.md")
+var update = flag.Bool("update", false, "update the table in README.md")
 
 // sample is a manifest of KubeRay with a Ray workload.
 type sample struct {
@@ -47,7 +47,7 @@ type outcome struct {
 	text   string // the explanation and what the user can do
 }
 
-// TestSamples applies each sample in a namespace of its own, and waits for the outcome in docs/samples.md.
+// TestSamples applies each sample in a namespace of its own, and waits for the outcome in README.md.
 func TestSamples(t *testing.T) {
 	if os.Getenv("CAPMGR_SAMPLES") == "" {
 		t.Skip("requires a control plane of its own: run make test-samples")
@@ -58,7 +58,7 @@ func TestSamples(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(c.Root, "docs", "samples.md")
+	path := filepath.Join(c.Root, "test", "conformance", "samples", "README.md")
 	_, documented, _ := readSection(t, path, begin)
 	c.apply(t, samples)
 	c.awaitRunning(t, samples, documented)
@@ -266,9 +266,9 @@ func tableOf(samples []*sample) string {
 	return table.String()
 }
 
-// row returns the row of a sample in docs/samples.md.
+// row returns the row of a sample in README.md.
 func row(s *sample, o outcome) string {
-	result, text := "["+string(o.reason)+"](reasons.md#"+strings.ToLower(string(o.reason))+")", o.text
+	result, text := "`"+string(o.reason)+"`", o.text
 	switch {
 	case o.reason == plan.Running:
 		result = "runs"

@@ -1,5 +1,5 @@
-// Package tenancy checks that the messages of a plan keep the promise of docs/tenancy.md. The scenarios and the random clusters run it on
-// every plan, so it sees every kind of message that they produce.
+// Package tenancy checks that the messages of a plan keep the promise of docs/admin/security.md. The scenarios and the random clusters
+// run it on every plan, so it sees every kind of message that they produce.
 //
 // Two other tests complement it. The tests in pkg/scheduler/explain render the messages that no scenario reaches, and
 // TestNothingWrittenNamesOtherTeams in pkg/execute follows messages into events, conditions and annotations.

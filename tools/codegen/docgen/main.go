@@ -1,6 +1,5 @@
 // Command docgen generates the parts of the documentation that come from the code: the fields of the configuration and
-// the custom resources, the labels and annotations, and the metrics. It also ends each page with a link to the next
-// page, in the order of docs/README.md.
+// the custom resources, the labels and annotations, and the metrics.
 //
 //	docgen ROOT
 //
@@ -12,7 +11,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 )
 
@@ -40,7 +38,7 @@ func generate(root string) error {
 	if err != nil {
 		return err
 	}
-	docs := filepath.Join(root, "docs")
+	docs := filepath.Join(root, "docs", "reference")
 	resources := filepath.Join(docs, "resources.md")
 	return errors.Join(
 		replace(filepath.Join(docs, "configuration.md"), "configuration",
@@ -51,7 +49,6 @@ func generate(root string) error {
 		replace(resources, "gpunodes", configuration.fieldTables("GPUNodeReport", "gpunode")),
 		replace(filepath.Join(docs, "labels.md"), "labels", configuration.keyTables()),
 		replace(filepath.Join(docs, "metrics.md"), "metrics", metrics.metricsTable()),
-		linkPages(docs),
 		configuration.writeSchemas(filepath.Join(root, "deploy")),
 	)
 }
@@ -72,55 +69,4 @@ func replace(path, name, with string) error {
 		return fmt.Errorf("nothing was found in the code for the part %q of %s", name, path)
 	}
 	return os.WriteFile(path, []byte(head+begin+with+end+tail), 0o644)
-}
-
-var item = regexp.MustCompile(`^- \[([^\]]+)\]\(([^)#]+\.md)\)`)
-
-// linkPages adds a link to the next page at the end of each page that docs/README.md lists before its section
-// "Reference".
-func linkPages(docs string) error {
-	index, err := os.ReadFile(filepath.Join(docs, "README.md"))
-	if err != nil {
-		return err
-	}
-	story, _, found := strings.Cut(string(index), "\n## Reference\n")
-	if !found {
-		return errors.New("docs/README.md has no section Reference")
-	}
-	previous := ""
-	for _, line := range strings.Split(story, "\n") {
-		m := item.FindStringSubmatch(line)
-		if m == nil {
-			continue
-		}
-		page := filepath.Join(docs, m[2])
-		if previous != "" {
-			target, err := filepath.Rel(filepath.Dir(previous), page)
-			if err != nil {
-				return err
-			}
-			if err := endWith(previous, fmt.Sprintf("Next: [%s](%s)\n", m[1], filepath.ToSlash(target))); err != nil {
-				return err
-			}
-		}
-		previous = page
-	}
-	return endWith(previous, "")
-}
-
-// endWith replaces the link at the end of a page.
-func endWith(path, next string) error {
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err
-	}
-	lines := strings.Split(strings.TrimRight(string(text), "\n"), "\n")
-	if strings.HasPrefix(lines[len(lines)-1], "Next: [") {
-		lines = lines[:len(lines)-1]
-	}
-	page := strings.TrimRight(strings.Join(lines, "\n"), "\n") + "\n"
-	if next != "" {
-		page += "\n" + next
-	}
-	return os.WriteFile(path, []byte(page), 0o644)
 }

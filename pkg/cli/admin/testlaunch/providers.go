@@ -25,7 +25,7 @@ func (p AWS) EndReason(ctx context.Context, _ cloud.GroupConfig, instance string
 	if reason == "" {
 		return "", err
 	}
-	return reason + version.WithLinks(". If your own KMS key encrypts its volume, see deploy/eks/README.md#encrypted-volumes"), nil
+	return reason + version.WithLinks(". If your own KMS key encrypts its volume, see docs/nodes/auto-scaling-groups.md#encrypted-volumes"), nil
 }
 
 // Karpenter adapts the karpenter provider to Provider.

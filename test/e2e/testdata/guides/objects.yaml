@@ -12,18 +12,18 @@ spec:
     spec:
       containers: [{name: main, image: example}]
 ---
-# docs/metrics.md
+# docs/admin/operations.md#collect-metrics
 apiVersion: v1
 kind: Namespace
 metadata: {name: monitoring}
 ---
-# docs/gpus.md
+# docs/use/gpus.md
 apiVersion: resource.k8s.io/v1
 kind: DeviceClass
 metadata: {name: gpu.nvidia.com}
 spec: {}
 ---
-# docs/moving-from-kueue.md
+# docs/admin/migrate.md
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: clusterqueues.kueue.x-k8s.io}
