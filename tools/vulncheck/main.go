@@ -1,5 +1,6 @@
 // Command vulncheck reports known vulnerabilities in capmgr's dependencies, except for the findings that are listed in
-// explained. It needs access to vuln.go.dev, or to another database whose URL is set in VULNDB.
+// explained. It needs access to vuln.go.dev, or to another database whose URL is set in VULNDB. Without a database,
+// it says that it has checked nothing, and fails only if CAPMGR_REQUIRE_CHECKS is set.
 package main
 
 import (
@@ -27,7 +28,7 @@ var explained = map[string]string{
 
 func main() {
 	found, err := vulnerabilities(context.Background())
-	if errors.Is(err, errUnreachable) {
+	if errors.Is(err, errUnreachable) && os.Getenv("CAPMGR_REQUIRE_CHECKS") == "" {
 		fmt.Println("not checked:", err)
 		return
 	}
