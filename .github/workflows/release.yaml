@@ -5,10 +5,15 @@ on:
   push:
     tags: ["v*"]
 permissions:
-  contents: write
-  packages: write
+  contents: read
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yaml
   release:
+    needs: ci
+    permissions:
+      contents: write
+      packages: write
     runs-on: ubuntu-latest
     timeout-minutes: 180
     env:
@@ -18,12 +23,9 @@ jobs:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v5
-        with: {go-version-file: go.mod}
+        with: {go-version: "1.26", check-latest: true}
       # This step comes first, so that a missing changelog section stops the release before anything is published.
       - run: tools/release-notes.sh "$VERSION" >"$RUNNER_TEMP/notes.md"
-      # The tests with real Ray need user namespaces, which Ubuntu restricts.
-      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/run
       - run: tools/release.sh "$VERSION"
       - name: push the image and the chart
         env: {TOKEN: "${{ secrets.GITHUB_TOKEN }}"}

@@ -28,9 +28,6 @@ jobs:
             packages: containernetworking-plugins
           - run: make test-oldest-kuberay
           - run: make test-moto
-          # Skips its test unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
-          - run: make test-nvml
-            gpu: true
           - run: make test-newest
           - run: make test-oldest
           - run: make test-operators
@@ -42,13 +39,24 @@ jobs:
           - run: make test-simulation
           - run: make test-upstream
           - run: make verify-tidy
-    runs-on: ${{ matrix.gpu && vars.GPU_RUNNER || 'ubuntu-latest' }}
+    runs-on: ubuntu-latest
     timeout-minutes: 360
     steps:
       - uses: actions/checkout@v4
         with: {fetch-depth: 0} # The upgrade tests build earlier versions.
       - uses: actions/setup-go@v5
-        with: {go-version-file: go.mod, cache-dependency-path: "**/go.sum"}
+        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
       - if: matrix.packages
         run: sudo apt-get update && sudo apt-get install --yes ${{ matrix.packages }}
       - run: ${{ matrix.run }}
+  # This job is shown as skipped unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
+  gpu:
+    if: vars.GPU_RUNNER != ''
+    runs-on: ${{ vars.GPU_RUNNER }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with: {go-version: "1.26", check-latest: true}
+      - run: nvidia-smi # Without a driver, the target would skip its test.
+      - run: make test-nvml
