@@ -7,6 +7,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -96,6 +97,11 @@ func (w *World) ReportGPUs(node string, report v1alpha1.GPUNodeReport) error {
 // DeleteQueue deletes a queue.
 func (w *World) DeleteQueue(name string) error {
 	return with(w, "", name, func(q *queuev2.Queue) { w.Delete(q) })
+}
+
+// DeletePriorityClass deletes a PriorityClass.
+func (w *World) DeletePriorityClass(name string) error {
+	return with(w, "", name, func(class *schedulingv1.PriorityClass) { w.Delete(class) })
 }
 
 // DeleteRayCluster deletes a RayCluster. The garbage collector deletes its pods and CapacityRequests later.

@@ -109,7 +109,7 @@ var events = map[string]struct {
 	"submit":   {1, "FILE: create workloads of any kind with roles, such as a JobSet", submit},
 	"withhold": {1, "PREFIX...: the pending pods whose names begin so have not been created yet", withhold},
 	"release":  {1, "PREFIX...: the operator creates the withheld pods whose names begin so", release},
-	"delete": {1, "raycluster/NAME|pod/NAME|queue/NAME: delete it; its pods need half a minute to terminate",
+	"delete": {1, "raycluster/NAME|pod/NAME|queue/NAME|priorityclass/NAME: delete it; its pods need half a minute to terminate",
 		deleteObject},
 	"hang": {1, "pod/NAME [DURATION]: delete it; it needs that long to terminate, and never does without a duration",
 		hang},
@@ -524,6 +524,8 @@ func deleteObject(s *scenario, args []string) (string, error) {
 		return "", s.world.DeletePod(ns, name)
 	case "queue":
 		return "", s.world.DeleteQueue(name)
+	case "priorityclass":
+		return "", s.world.DeletePriorityClass(name)
 	}
 	return "", fmt.Errorf("cannot delete %q", args[0])
 }

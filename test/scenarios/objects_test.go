@@ -11,6 +11,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -483,6 +484,12 @@ func createObject(w *simulate.World, document []byte) error {
 			return err
 		}
 		w.PutQueue(q)
+	case "PriorityClass":
+		class := &schedulingv1.PriorityClass{}
+		if err := read(class); err != nil {
+			return err
+		}
+		w.Put(class)
 	case "RayCluster":
 		rc := &rayv1.RayCluster{}
 		if err := read(rc); err != nil {
