@@ -117,7 +117,7 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 // replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get
 // the capacity in the order of their queues.
 func (d *decision) replace(o *facts.Outcome) {
-	if o.NonPreemptible || d.outOfBudget() {
+	if o.NonPreemptible || o.LacksQuota || d.outOfBudget() {
 		return
 	}
 	checkpoint, unschedulable, before := d.journal.Checkpoint(), d.unschedulable, d.victims.Evicted
@@ -172,7 +172,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result)
 	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
 		g := item.Gang
 		o := d.outcomes[g]
-		if o != nil && o.Result.Holds || !g.MayPreempt || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		if o != nil && o.Result.Holds || !g.MayPreempt || g.LacksQuota || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
 		var result facts.Result

@@ -128,7 +128,7 @@ func (d *decision) outranks(item *queue.Item, holder *gang.Info) bool {
 	}
 	own, other := d.queues.ByName[item.Gang.Queue], d.queues.ByName[holder.Queue]
 	if own == other {
-		return item.Gang.Priority > holder.Priority
+		return item.Gang.OutranksInQueue(holder.Gang)
 	}
 	branch, _ := queue.Branches(own, other)
 	_, withinQuota := own.Within(item.Request, branch.Parent)

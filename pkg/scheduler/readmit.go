@@ -25,7 +25,7 @@ func (s *Scheduler) checkRunning() {
 	})
 	for _, a := range admissions {
 		admitted := *asked.Gang(a.Gang)
-		admitted.Queue, admitted.Priority, admitted.NonPreemptible = a.Queue, a.Priority, a.NonPreemptible
+		admitted.Queue, admitted.Priority, admitted.NonPreemptible, admitted.LacksQuota = a.Queue, a.Priority, a.NonPreemptible, a.LacksQuota
 		s.replaceGang(&admitted)
 	}
 	for _, a := range admissions {

@@ -30,6 +30,7 @@ func (r *gangRecord) observeAdmission(g, before *snapshot.Gang, defaults default
 			Queue:          before.Queue,
 			Priority:       before.Priority,
 			NonPreemptible: before.NonPreemptible,
+			LacksQuota:     before.LacksQuota,
 			Changed:        now.Unix(),
 		}
 	}

@@ -375,6 +375,7 @@ const defaultBelowMinimumGrace = time.Minute
 // finishGang sets the defaults of a gang, and adds what the cache remembers about it.
 func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	g.Queue = cmp.Or(g.Queue, b.defaultQueues.current)
+	b.borrowWithoutQuota(g)
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
 	b.records.complete(g, b.defaultQueues, b.snapshot)

@@ -98,6 +98,8 @@ func (c *priorityCache) choosePriority(
 		g.Priority = class.Value
 		g.NeverPreempts = class.PreemptionPolicy != nil && *class.PreemptionPolicy == corev1.PreemptNever
 	}
+	g.PriorityClass, g.PodsHavePriority = name, pod != nil && pod.Spec.PriorityClassName == name
+	g.HasPreemptibility = preemptibility != ""
 	g.NonPreemptible = preemptibility == v1alpha1.NonPreemptible ||
 		preemptibility == "" && g.Priority >= v1alpha1.NonPreemptiblePriority
 }

@@ -59,6 +59,7 @@ func (c *queueCache) addTo(snap *snapshot.Snapshot) {
 			}
 		}
 		if !slices.Equal(c.published, list) {
+			c.stale.all = c.stale.all || changesDefaultQuota(c.published, list, c.config.DefaultQueue)
 			c.published = list
 		}
 	}

@@ -27,7 +27,7 @@ func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
 		return false
 	}
 	return g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd) ||
-		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && g.Priority < r.Gang.Priority
+		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && r.Gang.OutranksInQueue(g.Gang)
 }
 
 // Unreserve ends the reservations of some nodes.

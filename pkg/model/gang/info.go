@@ -62,13 +62,15 @@ type Info struct {
 
 // PodSet is the same for equivalent pending gangs of a queue. If one of them cannot be scheduled, none of them can.
 type PodSet struct {
-	Hash            string // It covers the pods and the names of their roles, because equivalent gangs share a status.
-	Priority        int32
-	NonPreemptible  bool
-	NeverPreempts   bool
-	SingleZone      bool
-	ExpectedRuntime time.Duration
-	CheckpointTime  time.Duration
+	Hash             string // It covers the pods and the names of their roles, because equivalent gangs share a status.
+	Priority         int32
+	NonPreemptible   bool
+	LacksQuota       bool
+	PodsHavePriority bool
+	NeverPreempts    bool
+	SingleZone       bool
+	ExpectedRuntime  time.Duration
+	CheckpointTime   time.Duration
 }
 
 // Unit is a set of pods beyond the minimum that are scheduled together.
@@ -122,7 +124,7 @@ func New(g *snapshot.Gang) *Info {
 		for k := range g.Groups {
 			hash += " " + g.Groups[k].Name
 		}
-		i.PodSet = unique.Make(PodSet{hash, i.Priority, i.NonPreemptible, i.NeverPreempts, i.SingleZone,
+		i.PodSet = unique.Make(PodSet{hash, i.Priority, i.NonPreemptible, i.LacksQuota, i.PodsHavePriority, i.NeverPreempts, i.SingleZone,
 			i.ExpectedRuntime, i.CheckpointTime})
 	}
 	for _, p := range i.Members {

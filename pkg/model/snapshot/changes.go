@@ -64,5 +64,6 @@ type Admission struct {
 	Queue          string `json:"queue"`
 	Priority       int32  `json:"priority"`
 	NonPreemptible bool   `json:"nonPreemptible,omitempty"`
+	LacksQuota     bool   `json:"lacksQuota,omitempty"`
 	Changed        int64  `json:"changed"` // Changed is when the labels changed, in Unix seconds.
 }

@@ -48,9 +48,18 @@ type Gang struct {
 
 	// Priority is the value of the gang's priority class.
 	Priority int32
+	// PriorityClass is the name of that class.
+	PriorityClass string
+	// PodsHavePriority is true if the spec of the pods names the class, so that kube-scheduler would honor it too.
+	PodsHavePriority bool
 	// NonPreemptible is true for a gang that is never evicted for others, and in return must stay within its queue's quota. By default,
 	// that applies from priority 100 upwards.
 	NonPreemptible bool
+	// HasPreemptibility is true if a label or the kind of the workload sets NonPreemptible, so that it does not follow from the priority.
+	HasPreemptibility bool
+	// LacksQuota is true for a gang that would be non-preemptible by its priority, but is in a default queue without a quota. It borrows
+	// capacity instead of waiting forever, and so it is preemptible. It is never moved, and evicts only as OutranksInQueue allows.
+	LacksQuota bool
 	// NeverPreempts is true if the gang's preemptionPolicy is Never.
 	NeverPreempts bool
 
@@ -202,6 +211,12 @@ const (
 // Ref returns the owner of the gang.
 func (g *Gang) Ref() ObjectRef {
 	return ObjectRef{g.APIVersion, g.Kind, g.Namespace, g.Name, g.UID}
+}
+
+// OutranksInQueue reports whether the gang may preempt a preemptible gang of its own queue. Where no quota entitles a gang to its high
+// priority, it stops only what kube-scheduler would stop for it.
+func (g *Gang) OutranksInQueue(other *Gang) bool {
+	return g.Priority > other.Priority && (!g.LacksQuota || g.PodsHavePriority)
 }
 
 // ReplacedBy returns the UID of the object that replaces the gang's pods after an eviction. For a single pod, that is an owner of the pod,

@@ -32,6 +32,12 @@ func (x *Explainer) othersText(r *facts.Result) message.Text {
 	if text := x.overdueText(full); !text.IsZero() {
 		return text
 	}
+	if g := r.Item.Gang; g.LacksQuota {
+		if g.PodsHavePriority {
+			return message.Plain("It cannot preempt workloads of other queues, because its queue has no quota")
+		}
+		return message.Plain("It cannot preempt other workloads, because its queue has no quota")
+	}
 	if text := x.borrowerText(r.Item, full.Resource); !text.IsZero() {
 		return text
 	}

@@ -120,7 +120,9 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 
 // addQueueProblem says that a running gang does not have the queue or the priority that its labels ask for.
 func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
-	if r := x.NotReadmitted[g.ID]; r != nil {
+	if r := x.NotReadmitted[g.ID]; r != nil && g.LacksQuota && r.Reason == plan.NonPreemptibleOverQuota {
+		s.Message = s.Message.Then("It stays preemptible: %s", x.readmissionText(r))
+	} else if r != nil {
 		s.Message = s.Message.Then("Its label changes have not taken effect: %s", x.readmissionText(r))
 	}
 	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {

@@ -20,7 +20,7 @@ const (
 // stays. So does a victim whose queue is within its quota, if the preemptor would exceed its own quota.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
-	if v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
+	if v.Gang.LacksQuota || s.Gang.LacksQuota || v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
 		!s.comesBack(v) || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
