@@ -1203,6 +1203,24 @@ rules:
   resources: [queues]
   verbs: [get, list, watch]
 ---
+# capmgr looks for these objects to find out whether the cluster has an autoscaler that adds nodes for pending pods.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: capmgr-find-autoscalers
+  labels:
+    app.kubernetes.io/name: capmgr
+    app.kubernetes.io/version: "v0.1.0"
+rules:
+- apiGroups: [karpenter.sh]
+  resources: [nodepools]
+  verbs: [list]
+# Cluster Autoscaler may run in any namespace. This rule allows only lists that select the ConfigMap by its name.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [cluster-autoscaler-status]
+  verbs: [list]
+---
 # The provider karpenter needs to create and delete NodeClaims, and to read the objects that they are based on. The
 # chart binds this role if a node group uses that provider.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -1584,6 +1602,22 @@ roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
   name: capmgr-access
+subjects:
+- kind: ServiceAccount
+  name: capmgr
+  namespace: capmgr-system
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: capmgr-find-autoscalers
+  labels:
+    app.kubernetes.io/name: capmgr
+    app.kubernetes.io/version: "v0.1.0"
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: capmgr-find-autoscalers
 subjects:
 - kind: ServiceAccount
   name: capmgr
