@@ -147,6 +147,7 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, s *sn
 		r.setRecentPreemptions(g, isBefore)
 		r.observeAdmission(g, before, defaults, now)
 		r.setMinimum(g, now)
+		r.deferIdlePolicy(g, before, s)
 		r.setMayRunUntil(g, s)
 		r.setWaitingSince(g, before, now)
 	})

@@ -93,14 +93,17 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	cluster := b.clusterOf(root)
 	var members []*snapshot.Pod
 	var ofOtherSchedulers []*corev1.Pod
+	var elsewhere splitPods
 	owned := ownedGangs{}
 	for _, cached := range b.index.podsOf(root) {
 		p := b.convert.snapshotPod(cached)
-		if cached.ours && p.Terminating {
+		if p != nil && p.Terminating {
 			p.LosesNode = b.losesNode(p, cached.published)
 		}
 		b.last.publishPod(cached, p)
 		switch {
+		case !cached.ours && cached.podGroup != "":
+			elsewhere.add(cached.object, b.podGroups.partOf(cached))
 		case cached.hasRole:
 			ofOtherSchedulers = append(ofOtherSchedulers, cached.object)
 		case !cached.ours:
@@ -131,23 +134,23 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	b.addSplitPods(owned, ofOtherSchedulers)
 	for _, o := range owned {
 		if job := b.owners.jobs[types.UID(o.owners[0].ref.UID)]; job != nil {
-			gangs = append(gangs, b.jobGang(job, o.owners, o.members))
+			gangs = append(gangs, b.jobGang(job, o))
 		} else {
 			gangs = append(gangs, b.kindGang(o, root))
 		}
 	}
-	return append(gangs, b.gangsOfRoot(root, cluster, members)...)
+	return append(gangs, b.gangsOfRoot(root, cluster, members, elsewhere)...)
 }
 
 // gangsOfRoot returns the gangs of a root that is a PodGroup, a RayJob or a RayCluster.
 func (b *gangBuilder) gangsOfRoot(
-	root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod,
+	root types.UID, cluster *rayv1.RayCluster, members []*snapshot.Pod, elsewhere splitPods,
 ) (gangs []*snapshot.Gang) {
 	switch {
 	case b.podGroups.byUID[root] != nil && len(members) > 0:
-		gangs = append(gangs, b.podGroupGang(b.podGroups.byUID[root], members))
+		gangs = append(gangs, b.podGroupGang(b.podGroups.byUID[root], members, elsewhere))
 	case b.podGroups.kaiByUID[root] != nil:
-		gangs = b.kaiGroupGangs(b.podGroups.kaiByUID[root], members)
+		gangs = b.kaiGroupGangs(b.podGroups.kaiByUID[root], members, elsewhere)
 	case b.ray.jobs[root] != nil:
 		if g := b.rayGangs.rayJobGang(b.ray.jobs[root], cluster, members); g != nil {
 			gangs = append(gangs, g)
@@ -268,7 +271,8 @@ func gangOfJob(j *batchv1.Job) *snapshot.Gang {
 }
 
 // jobGang returns the gang of a batch Job whose pods must start together.
-func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapshot.Pod) *snapshot.Gang {
+func (b *gangBuilder) jobGang(j *batchv1.Job, owned *ownedGang) *snapshot.Gang {
+	owners, members := owned.owners, owned.members
 	annotations := b.annotationsOf(owners)
 	g := gangOfJob(j)
 	g.Members, g.LastStatus = members, j.Annotations[v1alpha1.StatusAnnotation]
@@ -285,7 +289,7 @@ func (b *gangBuilder) jobGang(j *batchv1.Job, owners lineage, members []*snapsho
 			Request: leastRequest(members),
 		},
 	}
-	lowerMinimum(g)
+	lowerMinimum(g, owned.elsewhere)
 	for _, p := range members {
 		p.Gang, p.Group = g.ID, "job"
 	}
@@ -311,9 +315,11 @@ func leastRequest(pods []*snapshot.Pod) snapshot.Resources {
 	return least
 }
 
-// lowerMinimum lowers the minimum of a finishing gang with one subgroup to the number of pods that it still has, because finished pods are
-// not replaced.
-func lowerMinimum(g *snapshot.Gang) {
+// lowerMinimum lowers the minimum of a gang with one subgroup by the pods that another scheduler has bound. If the gang is finishing, it
+// needs only the pods that it still has, because finished pods are not replaced.
+func lowerMinimum(g *snapshot.Gang, elsewhere splitPods) {
+	g.Split = elsewhere.Split
+	g.Groups[0].Min = max(0, g.Groups[0].Min-elsewhere.running[""])
 	if g.Finishing {
 		g.Groups[0].Min = min(g.Groups[0].Min, len(g.Members))
 	}
@@ -376,6 +382,9 @@ const defaultBelowMinimumGrace = time.Minute
 func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	g.Queue = cmp.Or(g.Queue, b.defaultQueues.current)
 	b.borrowWithoutQuota(g)
+	if g.Adopted && g.BelowMinimumGrace == 0 {
+		g.BelowMinimumGrace = -1
+	}
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
 	b.records.complete(g, b.defaultQueues, b.snapshot)

@@ -19,7 +19,7 @@ func kaiGroupOf(p *corev1.Pod) types.NamespacedName {
 // The name that it generates for a pod without an owner ends with the pod's UID, and is ignored.
 func (p *pod) namesKAIGroup() bool {
 	name := kaiGroupOf(p.object).Name
-	return p.ours && name != "" && !strings.HasSuffix(name, "-"+string(p.object.UID))
+	return name != "" && !strings.HasSuffix(name, "-"+string(p.object.UID))
 }
 
 // setKAIGroupOf puts a pod in the PodGroup that it names, provided that KAI's pod grouper would also leave it there.
@@ -30,7 +30,9 @@ func (c *podGroupCache) setKAIGroupOf(p *pod) {
 			return
 		}
 	}
-	c.owners.need(kinds.PodGroup)
+	if p.ours {
+		c.owners.need(kinds.PodGroup)
+	}
 	if g := c.kaiByName[kaiGroupOf(p.object)]; g != nil {
 		p.podGroup = g.GetUID()
 		return

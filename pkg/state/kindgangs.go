@@ -21,9 +21,7 @@ type ownedGang struct {
 	leader  *owner  // leader is the pod that the gang is named after, or nil if the kind has no leaders.
 	members []*snapshot.Pod
 
-	split snapshot.Split
-	// runElsewhere counts, for each part, the pods that another scheduler has bound.
-	runElsewhere map[string]int
+	elsewhere splitPods
 }
 
 // ownedGangs are the gangs below one root, by the UID of their object.
@@ -33,7 +31,7 @@ type ownedGangs map[string]*ownedGang
 func (all ownedGangs) add(p *snapshot.Pod, owners lineage, index int) {
 	key, leader, part := placeInGang(p.Object, owners, index)
 	if all[key] == nil {
-		all[key] = &ownedGang{owners: owners[index:], leader: leader, runElsewhere: map[string]int{}}
+		all[key] = &ownedGang{owners: owners[index:], leader: leader}
 	}
 	p.Group, all[key].members = part, append(all[key].members, p)
 }
@@ -77,7 +75,7 @@ func (b *gangBuilder) kindGang(owned *ownedGang, root types.UID) *snapshot.Gang 
 	case len(owned.owners) > 1:
 		g.RootOwner = owned.owners[1].ref
 	}
-	g.Finishing, g.Split = g.Deleted, owned.split
+	g.Finishing, g.Split = g.Deleted, owned.elsewhere.Split
 	describe(g, b.annotationsOf(owned.owners))
 	first := oldest(owned.members).Object
 	layout := owned.layout()
@@ -128,7 +126,7 @@ func (b *gangBuilder) podsLeft(g *ownedGang, l *kinds.Layout, root types.UID) ma
 		}
 		left[part.Name] = max(0, left[part.Name]-pods)
 	}
-	for role, pods := range g.runElsewhere {
+	for role, pods := range g.elsewhere.running {
 		subtract(role, pods)
 	}
 	for _, labels := range b.podGroups.succeededPods[uid] {

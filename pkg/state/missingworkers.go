@@ -46,13 +46,18 @@ func (b *rayGangBuilder) setMissingWorkers(g *snapshot.Gang) {
 	}
 }
 
-// podsWillNotArrive reports whether the missing pods of a worker group will not reach capmgr, because its template has scheduling gates, or because
-// another scheduler already has one of its pods.
+// podsWillNotArrive reports whether the missing pods of a worker group will not reach capmgr, because its template has scheduling gates, or
+// because they go to another scheduler. A pod that another scheduler has bound may be older than capmgr, so it is no proof by itself.
 func (b *rayGangBuilder) podsWillNotArrive(cluster types.UID, index int) bool {
-	spec, w := &b.ray.clusters[cluster].Spec.WorkerGroupSpecs[index], b.index.byKey[cluster]
-	return len(spec.Template.Spec.SchedulingGates) > 0 || w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {
-		return !p.ours && p.object.Labels[ray.GroupLabel] == spec.GroupName
-	})
+	rc, w := b.ray.clusters[cluster], b.index.byKey[cluster]
+	spec := &rc.Spec.WorkerGroupSpecs[index]
+	goesElsewhere := func(p *pod) bool {
+		if p.ours || p.object.Labels[ray.GroupLabel] != spec.GroupName {
+			return false
+		}
+		return p.object.Spec.NodeName == "" || !b.getsPodsOf(rc, &spec.Template)
+	}
+	return len(spec.Template.Spec.SchedulingGates) > 0 || (w != nil && slices.ContainsFunc(w.pods, goesElsewhere))
 }
 
 func missingWorkers(g *snapshot.Gang, group string) int {

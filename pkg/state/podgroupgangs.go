@@ -17,7 +17,7 @@ import (
 
 // podGroupGang returns the gang of a PodGroup. Its queue and priority come from its oldest pod and that pod's owners. They are not taken
 // from the PodGroup, because nothing checks the labels that users put there.
-func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod) *snapshot.Gang {
+func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*snapshot.Pod, elsewhere splitPods) *snapshot.Gang {
 	ref := podGroupRef(pg)
 	succeeded := b.podGroups.succeeded[types.NamespacedName{Namespace: pg.Namespace, Name: pg.Name}]
 	slices.SortFunc(members, oldestFirst)
@@ -42,7 +42,7 @@ func (b *gangBuilder) podGroupGang(pg *schedulingv1beta1.PodGroup, members []*sn
 	setCheckpoints(g, pg.Annotations)
 	minimum := minCount(pg)
 	g.Groups = []snapshot.Subgroup{{Name: "pods", Min: minimum, Desired: max(minimum, len(members)), Request: leastRequest(members)}}
-	lowerMinimum(g)
+	lowerMinimum(g, elsewhere)
 	owners, _ := b.owners.lineageOf(first)
 	b.priorities.setQueueAndPriority(g, b.labelsOf(owners, first), first, owners)
 	setPlacement(g, pg.Annotations)
@@ -117,7 +117,7 @@ func oldestFirst(a, b *snapshot.Pod) int {
 
 // kaiGroupGangs returns the gang of a KAI Scheduler PodGroup. Each pending pod that names none of its subgroups gets an additional, invalid
 // gang. The settings come from the spec of the PodGroup, and whatever the spec leaves out comes from the oldest pod.
-func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*snapshot.Gang) {
+func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod, elsewhere splitPods) (gangs []*snapshot.Gang) {
 	l := pg.layout
 	var members []*snapshot.Pod
 	for _, p := range pods {
@@ -146,6 +146,12 @@ func (b *gangBuilder) kaiGroupGangs(pg *owner, pods []*snapshot.Pod) (gangs []*s
 		}
 		for _, p := range members {
 			left[p.Group]++
+		}
+	}
+	g.Split = elsewhere.Split
+	for name, running := range elsewhere.running {
+		if part := l.Part(name); part != nil && !g.Finishing {
+			left[name] = max(0, part.Min-running)
 		}
 	}
 	first := oldest(members).Object

@@ -138,7 +138,7 @@ func (c *podGroupCache) setGroup(p *pod) {
 	if p.followsOwners() {
 		c.owners.need(p.controller().kind)
 	}
-	if !p.ours || p.ownerKind == "RayCluster" {
+	if p.ownerKind == "RayCluster" {
 		return
 	}
 	if !c.served || name.Name == "" {

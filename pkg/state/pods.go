@@ -76,7 +76,8 @@ func (c *settings) newPod(object *corev1.Pod) *pod {
 	}
 	if ref := metav1.GetControllerOfNoCopy(object); ref != nil {
 		p.owner, p.ownerKind, p.hasAppsController = ref.UID, ref.Kind, isInAppsGroup(ref)
-		p.hasRole = !p.ours && (c.kinds.IsGang(linkTo(ref).kind) || c.kinds.NamesRole(object.Labels))
+		kind := linkTo(ref).kind
+		p.hasRole = !p.ours && (kind == jobKind || c.kinds.IsGang(kind) || c.kinds.NamesRole(object.Labels))
 	}
 	return p
 }

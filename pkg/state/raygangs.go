@@ -35,6 +35,7 @@ func (b *rayGangBuilder) rayClusterGang(rc *rayv1.RayCluster, members []*snapsho
 		owners, spec = []metav1.Object{service, rc}, &service.Spec.RayClusterSpec
 	}
 	settings, hasOwners := b.ray.raySettings(owners, spec)
+	members = b.withAdoptedPods(members, rc, settings.Queue)
 	if !hasOwners && !slices.ContainsFunc(members, isBound) {
 		return nil
 	}
@@ -96,6 +97,7 @@ func setService(g *snapshot.Gang, rc *rayv1.RayCluster, s *rayv1.RayService) {
 func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, members []*snapshot.Pod) *snapshot.Gang {
 	finished := rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus)
 	settings, hasOwners := b.ray.settingsOfJob(j, rc)
+	members = b.withAdoptedPods(members, rc, settings.Queue)
 	if !hasOwners && !slices.ContainsFunc(members, isBound) {
 		return nil
 	}
@@ -200,7 +202,7 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 	if err != nil {
 		g.Invalid = cmp.Or(g.Invalid, err.Error())
 	}
-	g.Groups, g.Members, g.Ray.UnmanagedPods = groups, members, b.unmanagedPods(rc, s.Queue)
+	g.Groups, g.Members, g.Ray.UnmanagedPods = groups, members, b.unmanagedPods(rc)
 	for _, p := range members {
 		p.Gang = g.ID
 	}
@@ -213,6 +215,7 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 		b.addSubmitter(g, ray.SubmitterTemplate(j))
 	}
 	complete(g)
+	g.Adopted = b.wasStartedByOthers(g)
 	first := &corev1.Pod{Spec: rc.Spec.HeadGroupSpec.Template.Spec} // A gang without pods gets the priority that its head will have.
 	if len(g.Members) > 0 {
 		first = g.Members[0].Object
@@ -238,15 +241,15 @@ func (b *rayGangBuilder) checkScaleGates(g *snapshot.Gang, rc *rayv1.RayCluster)
 	}
 }
 
-// unmanagedPods counts the pods of a RayCluster that have the default scheduler name. Pods with any other name are not counted, because the
-// user has chosen that name deliberately.
-func (b *rayGangBuilder) unmanagedPods(rc *rayv1.RayCluster, queue string) (n int) {
+// unmanagedPods counts the pending pods of a RayCluster that have the default scheduler name. Pods with any other name are not counted,
+// because the user has chosen that name deliberately.
+func (b *rayGangBuilder) unmanagedPods(rc *rayv1.RayCluster) (n int) {
 	w := b.index.byKey[rc.UID]
-	if w == nil || queue == "" {
+	if w == nil {
 		return 0
 	}
 	for _, p := range w.pods {
-		if !p.ours && p.object.Spec.SchedulerName == corev1.DefaultSchedulerName && p.object.DeletionTimestamp == nil {
+		if p.object.Spec.SchedulerName == corev1.DefaultSchedulerName && p.object.Spec.NodeName == "" && p.object.DeletionTimestamp == nil {
 			n++
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
 	"github.com/capmgr/capmgr/test/framework/invariants"
 )
 
@@ -137,4 +138,22 @@ func claimTemplate(s *scenario, args []string) (string, error) {
 	s.world.InstallDRADriver()
 	s.world.Put(template)
 	return "", nil
+}
+
+func bindOthers(s *scenario, args []string) (string, error) {
+	node := s.world.Node(args[0])
+	if node == nil {
+		return "", fmt.Errorf("no node %s", args[0])
+	}
+	err := fmt.Errorf("no pod of %v is waiting for kube-scheduler", args[1:])
+	for _, p := range s.world.Pods() {
+		if owners.LeavesSchedulerOpen(&p.Spec) && hasPrefix(p.Name, args[1:]) {
+			p = p.DeepCopy()
+			p.Spec.SchedulerName, p.Spec.NodeName, err = corev1.DefaultSchedulerName, args[0], nil
+			if invariants.CheckNode(node, append(s.world.PodsOn(node.Name), p)) == nil {
+				s.world.PutPod(p)
+			}
+		}
+	}
+	return "", err
 }

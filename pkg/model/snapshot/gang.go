@@ -98,6 +98,9 @@ type Gang struct {
 	// MissingPodGroup is the name of a PodGroup that the gang's pod refers to but that does not exist. It is empty otherwise.
 	MissingPodGroup string
 
+	// Adopted is true if another scheduler has started the gang. Its owner has never agreed to restarts, so it is not moved, and by default
+	// it keeps running below its minimum. It can be preempted like any other gang.
+	Adopted bool
 	// Split is zero unless the operator of the gang has created some of its pods for another scheduler.
 	Split Split
 
@@ -297,7 +300,7 @@ type Pod struct {
 	UID       string
 	Namespace string
 	Name      string
-	Gang      GangID // Gang is empty for pods that capmgr does not schedule.
+	Gang      GangID // Gang is empty for the pods of other schedulers, unless a gang has adopted them.
 	Group     string // Group is the name of the pod's Subgroup.
 	Request   Resources
 	Created   time.Time

@@ -7,7 +7,8 @@ type RayWorkload struct {
 	Cluster ObjectRef  // Cluster is the RayCluster that has the gang's worker groups. It is zero while there is none.
 	Status  *RayStatus // Status is what the Ray head reports. It is nil if the head is not queried.
 
-	// UnmanagedPods counts the Ray pods that no webhook assigned to capmgr. kube-scheduler schedules them, so they are not in Members.
+	// UnmanagedPods counts the Ray pods that wait for kube-scheduler, because no webhook assigned them to capmgr. They become Members
+	// when they have a node.
 	UnmanagedPods int
 
 	ReplicasOwner ReplicasOwner

@@ -90,7 +90,7 @@ func (c Cluster) VictimsOn(n *snapshot.Node, isCheap func(*snapshot.Pod) bool) (
 			isSmall := len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
 			return slices.Contains(v.Pods, p) && (isSmall || isCheap(p))
 		})
-		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || all[k].Gang.LacksQuota || !c.comesBack(all[k]) {
+		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || staysInPlace(all[k]) || !c.comesBack(all[k]) {
 			return nil
 		}
 		if !slices.Contains(victims, all[k]) {

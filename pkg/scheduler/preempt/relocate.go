@@ -20,13 +20,16 @@ const (
 // stays. So does a victim whose queue is within its quota, if the preemptor would exceed its own quota.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
-	if v.Gang.LacksQuota || s.Gang.LacksQuota || v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
+	if staysInPlace(v) || s.Gang.LacksQuota || v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
 		!s.comesBack(v) || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
 	_, quota := s.entitled(nil)
 	return quota || exceeds(own, v.Request, own.Quota)
 }
+
+// staysInPlace reports whether a victim is preemptible without its owner having chosen that. It is then never moved.
+func staysInPlace(v *Victim) bool { return v.Gang.LacksQuota || v.Gang.Adopted }
 
 // comesBack reports whether the pods of a victim will be created again after their eviction, and may start then.
 func (c Cluster) comesBack(v *Victim) bool {

@@ -428,7 +428,8 @@ func (w *objects) nodeOf(group, instance string) string {
 
 // queueOf returns the queue of a pod that capmgr schedules, or "".
 func (w *objects) queueOf(p *corev1.Pod) string {
-	if !slices.Contains(w.Config.SchedulerNames, p.Spec.SchedulerName) || w.BelongsToNode(p) {
+	isAdopted := p.Labels[ray.GroupLabel] != "" && p.Spec.SchedulerName == corev1.DefaultSchedulerName && w.Config.Ray.Schedules(p.Namespace)
+	if isOurs := isAdopted || slices.Contains(w.Config.SchedulerNames, p.Spec.SchedulerName); !isOurs || w.BelongsToNode(p) {
 		return ""
 	}
 	return cmp.Or(w.ownerQueue(p), ray.Queue(p.Labels), w.Config.DefaultQueue)
