@@ -74,6 +74,7 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	e.resizer.notePlan()
 	e.cache.RecordReservations(p.ReservedFor())
 	e.cache.RecordReadmitted(p.Readmitted)
+	e.cache.RecordAutoscalerWaits(p.AutoscalerWaits)
 	e.cache.RecordRemedies(p.Remedies)
 	e.protector.setHeld(p.HeldNodes)
 	run := &execution{

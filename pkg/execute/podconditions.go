@@ -61,14 +61,15 @@ func (s podScheduled) isSet() bool {
 
 // submit starts background writes for the conditions that have changed. Conditions that an autoscaler acts on are written
 // immediately, and the rest after conditionDelay. A preemptor gets its nominated node in the same write.
-func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status, nominations map[string]string) {
-	unschedulable := w.unschedulablePods()
+func (w *podConditionWriter) submit(ctx context.Context, statuses []*plan.Status, p *plan.Plan) {
+	unschedulable := w.podsForAutoscaler(p.Unschedulable, statuses)
+	maps.Copy(unschedulable, w.unschedulablePods())
 	var urgent, others []podScheduled
 	for _, uid := range slices.Sorted(maps.Keys(unschedulable)) {
 		urgent = append(urgent, unschedulable[uid])
 	}
 	for _, s := range w.otherPendingPods(statuses) {
-		s.nominatedNode = nominations[string(s.pod.UID)]
+		s.nominatedNode = p.Nominations[string(s.pod.UID)]
 		switch c := state.PodScheduledCondition(s.pod); {
 		case unschedulable[s.pod.UID].pod != nil:
 		case w.cache.MarksUnschedulable():
@@ -115,7 +116,29 @@ func (w *podConditionWriter) writeAll(ctx context.Context, updates []podSchedule
 	}
 }
 
-// unschedulablePods returns the pods for which an external autoscaler has to add nodes.
+// podsForAutoscaler returns the conditions of the pods that a plan shows to the cluster's own autoscaler. They get no nominated node,
+// because Karpenter would ignore them.
+func (w *podConditionWriter) podsForAutoscaler(pods []plan.UnschedulablePod, statuses []*plan.Status) map[types.UID]podScheduled {
+	out := map[types.UID]podScheduled{}
+	if len(pods) == 0 {
+		return out
+	}
+	text := fmt.Sprintf("%s: %s is expected to provide a node for this pod", plan.WaitingForNodes, w.cache.Autoscaler())
+	for _, ref := range pods {
+		if pod := w.cache.Pod(types.UID(ref.UID)); pod != nil {
+			out[pod.UID] = podScheduled{pod: pod, reason: corev1.PodReasonUnschedulable, message: text}
+		}
+	}
+	for _, status := range statuses { // A single pod has its status nowhere else.
+		if s, isPod := out[types.UID(status.Gang.UID)]; isPod {
+			s.message = status.Sentence()
+			out[s.pod.UID] = s
+		}
+	}
+	return out
+}
+
+// unschedulablePods returns the pods for which an external autoscaler has to add the nodes of a CapacityRequest.
 func (w *podConditionWriter) unschedulablePods() map[types.UID]podScheduled {
 	out := map[types.UID]podScheduled{}
 	launches := w.cache.PendingLaunches()

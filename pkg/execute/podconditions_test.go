@@ -266,3 +266,20 @@ func TestPodConditionAfterBind(t *testing.T) {
 		t.Errorf("conditions after %d patches: %+v", patches, c)
 	}
 }
+
+// The cluster's own autoscaler sees a pod for exactly as long as the plans name it.
+func TestPodsForTheClustersAutoscaler(t *testing.T) {
+	testExternal(t, v1alpha1.ProviderProvisioningRequest, func(b *externalEnv) {
+		b.runPlan(&plan.Plan{
+			Statuses:      []*plan.Status{{Gang: train, Reason: plan.WaitingForNodes}},
+			Unschedulable: []plan.UnschedulablePod{{PodRef: plan.PodRef{UID: "uid-a"}, ExistingNode: "n"}},
+		})
+		if diff := cmp.Diff(map[string]string{"a": "False Unschedulable", "b": ""}, b.podConditions()); diff != "" {
+			b.t.Errorf("while the gang waits for nodes (-want +got):\n%s", diff)
+		}
+		b.runCycle([]*plan.Status{{Gang: train, Reason: plan.WaitingForQuota}})
+		if diff := cmp.Diff(map[string]string{"a": "False WaitingForQuota", "b": ""}, b.podConditions()); diff != "" {
+			b.t.Errorf("when the gang exceeds a limit (-want +got):\n%s", diff)
+		}
+	})
+}

@@ -19,11 +19,13 @@ func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool
 		_, forClusterAutoscaler := p.Object.Annotations[v1alpha1.SafeToEvictAnnotation]
 		undecided[p.UID] = !forKarpenter && !forClusterAutoscaler
 	}
+	// A RayService never ends, so its pods would block the drift and the consolidation of the autoscaler's own nodes forever.
+	protectsOtherNodes := g.RootOwner.Kind != "RayService" || b.cache.Autoscaler() == ""
 	protected := map[string]bool{}
 	for _, a := range step.Assignments {
 		// A node outside the node groups, such as the node of a Ray head, may belong to the same autoscaler.
 		group := b.cache.GroupOf(a.Node)
-		protected[a.UID] = undecided[a.UID] && (group == "" || b.cache.Traits(group).RemovesNodes)
+		protected[a.UID] = undecided[a.UID] && ((group == "" && protectsOtherNodes) || b.cache.Traits(group).RemovesNodes)
 	}
 	return protected
 }

@@ -3,10 +3,12 @@ package execute_test
 import (
 	"testing"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	kubefake "k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 
@@ -19,8 +21,12 @@ import (
 func TestBoundPodsAreProtectedFromConsolidation(t *testing.T) {
 	const safeToEvict = "cluster-autoscaler.kubernetes.io/safe-to-evict"
 	replicaOf := []metav1.OwnerReference{{APIVersion: "apps/v1", Kind: "StatefulSet", Name: "web", UID: "web", Controller: yes()}}
+	ownedByRay := func(kind string) []metav1.OwnerReference {
+		return []metav1.OwnerReference{{APIVersion: "ray.io/v1", Kind: kind, Name: "serve", UID: types.UID(kind), Controller: yes()}}
+	}
+	served := metav1.ObjectMeta{OwnerReferences: ownedByRay("RayCluster"), Labels: map[string]string{"ray.io/group": "headgroup"}}
 	for name, tc := range map[string]struct {
-		node                                     string
+		node, found                              string
 		pod                                      metav1.ObjectMeta
 		withoutAutoscaler, withKarpenter, wanted bool
 	}{
@@ -31,6 +37,9 @@ func TestBoundPodsAreProtectedFromConsolidation(t *testing.T) {
 		"no such provider":               {node: "other", withoutAutoscaler: true},
 		"the user has decided":           {node: "external", pod: metav1.ObjectMeta{Annotations: map[string]string{safeToEvict: "true"}}},
 		"replica of a service":           {node: "external", pod: metav1.ObjectMeta{OwnerReferences: replicaOf}},
+		"an autoscaler was found":        {node: "other", withoutAutoscaler: true, found: "Karpenter", wanted: true},
+		"RayService on its node":         {node: "other", withKarpenter: true, found: "Karpenter", pod: served},
+		"RayService in a node group":     {node: "external", found: "Karpenter", pod: served, wanted: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := configuration()
@@ -53,6 +62,11 @@ func TestBoundPodsAreProtectedFromConsolidation(t *testing.T) {
 				Spec:       corev1.NodeSpec{ProviderID: "aws:///a/" + tc.node},
 			}, true)
 			e.Cache.Owners(state.StatefulSet).OnAdd(&appsv1.StatefulSet{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "web", UID: "web"}}, true)
+			e.Cache.SetFoundAutoscaler(tc.found)
+			e.Cache.RayServices().OnAdd(&rayv1.RayService{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "serve", UID: "RayService"}}, true)
+			e.Cache.RayClusters().OnAdd(&rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{
+				Namespace: "ml", Name: "serve", UID: "RayCluster", OwnerReferences: ownedByRay("RayService"),
+			}}, true)
 			pod := &corev1.Pod{ObjectMeta: tc.pod, Spec: corev1.PodSpec{SchedulerName: "capmgr"}}
 			pod.Namespace, pod.Name, pod.UID = "ml", "a", "a"
 			e.Cache.Pods().OnAdd(pod, true)

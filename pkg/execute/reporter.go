@@ -63,7 +63,7 @@ func (r *reporter) report(ctx context.Context, p *plan.Plan, outdated map[string
 	r.restsUntil = now.Add(restAfter(len(p.Statuses)))
 	statuses := r.readers.statuses(p.Statuses)
 	r.gangs.submit(ctx, slices.Concat(statuses, plan.ForControllers(statuses)), outdated)
-	r.pods.submit(ctx, statuses, p.Nominations)
+	r.pods.submit(ctx, statuses, p)
 }
 
 // requeueAfter returns how soon report must be called again to make a postponed write. It returns 0 if nothing was postponed.

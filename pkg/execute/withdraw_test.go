@@ -212,8 +212,13 @@ func (b *externalEnv) node(name string, annotations map[string]string) {
 // runCycle executes a plan and continues the open requests.
 func (b *externalEnv) runCycle(statuses []*plan.Status, steps ...plan.Step) {
 	b.t.Helper()
+	b.runPlan(&plan.Plan{Steps: steps, Statuses: statuses})
+}
+
+func (b *externalEnv) runPlan(p *plan.Plan) {
+	b.t.Helper()
 	b.Cache.Advance(time.Now())
-	if err := b.Execute(b.t.Context(), &plan.Plan{Steps: steps, Statuses: statuses}); err != nil {
+	if err := b.Execute(b.t.Context(), p); err != nil {
 		b.t.Fatal(err)
 	}
 	b.Reconcile(b.t.Context())

@@ -79,6 +79,9 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	case !apierrors.IsForbidden(err): // A user without this permission gets a plan without the saved state.
 		return err
 	}
+	if err := findAutoscaler(ctx, rc, cluster.cache); err != nil {
+		return err
+	}
 	if err := cluster.readLedger(ctx, config); err != nil {
 		return err
 	}
@@ -99,6 +102,7 @@ func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 		Version:    version.Get(),
 		Config:     c.config,
 		NodeGroups: c.cache.Groups(),
+		Autoscaler: c.cache.FoundAutoscaler(),
 		SavedState: c.cache.SavedState(now),
 		PastUsage:  c.pastUsage.Load(),
 	}

@@ -17,7 +17,7 @@ type Refusal struct {
 	Mismatch string
 	// Outlasts is true if the nodes would be drained before the gang ends.
 	Outlasts bool
-	// WastesGPUs is true if the pods need no GPUs, and a cheaper group without GPUs can run them.
+	// WastesGPUs is true if the pods need no GPUs, and get their nodes from the autoscaler or from a cheaper group without GPUs.
 	WastesGPUs bool
 }
 
@@ -33,7 +33,8 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		r := Refusal{Offer: o, Resource: snapshot.NumDimensions}
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())
-			r.Outlasts, r.WastesGPUs = p.outlasts(*o), p.cheaperGroup(pods[0], *o, &cluster.Search{}) != ""
+			r.Outlasts = p.outlasts(*o)
+			r.WastesGPUs = IsForAutoscaler(p.Snapshot, p.Nodes, pods[0]) || p.cheaperGroup(pods[0], *o, &cluster.Search{}) != ""
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
 		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||

@@ -13,7 +13,7 @@ import (
 // nextAhead returns the next elastic unit of a gang that is waiting for the nodes of its minimum, or nil if there is none. The search
 // starts at the given position in Info.Elastic.
 func (d *decision) nextAhead(o *facts.Outcome, position int) *queue.Item {
-	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
+	if o.Result.Reason != plan.WaitingForNodes || (o.Result.Progress == nil && !o.Result.AwaitsAutoscaler()) {
 		return nil
 	}
 	if item := d.nextUnit(o, position); item != nil && !item.Unit.Opportunistic {
@@ -53,6 +53,9 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 // buyAhead buys nodes for an elastic unit of a gang that is still waiting for nodes. It buys nothing if a purchase for the gang has already
 // failed, because the minimum may then never start.
 func (d *decision) buyAhead(item *queue.Item) facts.Result {
+	if d.market == nil { // The autoscaler has to know about the units that fit as well.
+		return d.awaitAnyNode(item)
+	}
 	if d.hasFailedPurchase(item.Gang, d.now) {
 		return facts.Result{}
 	}

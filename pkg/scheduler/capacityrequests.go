@@ -120,8 +120,9 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		}
 		return
 	}
-	result := d.try(item, facts.Result{}, d.useFree)
-	if !result.Holds && !runs && d.purchases[g.ID] != nil { // These nodes were bought for other pods of the gang.
+	result, awaitsRest := d.startOnPurchase(item)
+	isForOtherPods := !result.Holds && !runs && d.purchases[g.ID] != nil
+	if awaitsRest || isForOtherPods {
 		d.purchases[g.ID] = progress.With(d.purchases[g.ID])
 		return
 	}
@@ -175,6 +176,10 @@ func (d *decision) nodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 // capacity, or if another request of the gang has just failed.
 func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
 	g := d.gangs[b.Gang]
+	if d.autoscalerTimeout(result.Item) != nil {
+		d.updateRequest(b, plan.RequestReleased, facts.RestNotAdded, nil)
+		return
+	}
 	isBadLuck := g.HasMinimum || g.PurchaseAttempts <= maxUnluckyPurchases
 	if isBadLuck && d.getsRoom(result.Item) {
 		d.updateRequest(b, plan.RequestReleased, facts.RestIsFreed, nil)

@@ -143,7 +143,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 			continue
 		case d.queues.Exceeded(g, item.Request, queue.Allocated) != nil:
 		case c == purchased && item.Unit == nil:
-			result = d.try(item, facts.Result{}, d.holdForPurchase)
+			result = d.try(item, facts.Result{}, d.awaitAutoscaler, d.holdForPurchase)
 		case c == purchased:
 			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
@@ -153,7 +153,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
 		case d.purchases[g.ID] != nil && item.Unit == nil:
-			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.holdForPurchase)
+			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitAutoscaler, d.holdForPurchase)
 		default:
 			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.useFree), d.awaitTerminating, d.awaitOwn)
 		}
@@ -250,6 +250,9 @@ const claimAfter = 5 * time.Minute
 // taken those away from it.
 func (d *decision) claimBooting(o *facts.Outcome) {
 	r := &o.Result
+	if r.AwaitsAutoscaler() { // If other gangs take its nodes, the autoscaler adds more.
+		return
+	}
 	if r.Holds && r.Purchase == nil && r.Progress == nil && (slices.ContainsFunc(r.Placed, d.isOnSpareNode) ||
 		d.hasPassed(o.WaitingSince().Add(min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter))))) {
 		d.plan.AwaitingNodes = append(d.plan.AwaitingNodes, o.ID)

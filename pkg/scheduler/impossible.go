@@ -14,7 +14,7 @@ import (
 func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 	largest := item.Pods[0]
 	suits := func(g *snapshot.NodeGroup) bool { return g.Template == nil || d.nodes.Suits(largest, g.Template) }
-	if (d.nodes.MayFit(largest) || slices.ContainsFunc(d.snapshot.NodeGroups, suits)) && !d.exceedsCluster(item) {
+	if (d.nodes.MayFit(largest) || d.isForAutoscaler(largest) || slices.ContainsFunc(d.snapshot.NodeGroups, suits)) && !d.exceedsCluster(item) {
 		return nil
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
@@ -36,6 +36,9 @@ func (d *decision) maxGPUs() int64 {
 		return *d.mostGPUs
 	}
 	d.mostGPUs = new(int64)
+	if d.market == nil && d.snapshot.Autoscaler.Exists() {
+		return 0
+	}
 	sum := int64(0)
 	for _, g := range d.snapshot.NodeGroups {
 		if g.Template == nil || g.ObservationError != "" {

@@ -120,6 +120,9 @@ func (d *decision) recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Resul
 		replaceOpen(o, u, nil)
 		return
 	}
+	if result.Reason == plan.WaitingForNodes {
+		o.UnitsAwaitingNodes = append(o.UnitsAwaitingNodes, &result)
+	}
 	replaceOpen(o, u, u.Next)
 	o.Units, o.Grown = o.Units+1, o.Grown.Add(gang.Sum(u.Pods))
 	if u.Replicas > 0 && (u.Exists() || !slices.ContainsFunc(result.Placed, d.isOnProbe)) {

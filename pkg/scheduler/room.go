@@ -35,7 +35,7 @@ func (d *decision) makeRoom() scaling.Room {
 // because they are equal to it.
 func (d *decision) keepRoomFor(first *queue.Item) {
 	for _, item := range append([]*queue.Item{first}, d.skippedFor(first.Gang)...) {
-		if d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(item.Pods) {
+		if own, _ := d.divide(item); d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(own.Pods) {
 			return
 		}
 	}
@@ -124,7 +124,8 @@ func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
 func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
 	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
 	if r.Unavailable != nil && d.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
-		if room, ok = d.trialPurchase(r.Item.Gang).MakeRoom(r.Item.Pods, empty); ok {
+		own, _ := d.divide(r.Item)
+		if room, ok = d.trialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); ok {
 			return room, true
 		}
 	}

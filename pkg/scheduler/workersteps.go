@@ -225,7 +225,7 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 // wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
 func (d *decision) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
 	var refusal facts.Result
-	strategies := []strategy{d.useFree, d.evictingFinished(d.awaitBooting), d.buy}
+	strategies := []strategy{d.useFree, d.awaitAutoscaler, d.evictingFinished(d.awaitBooting), d.buy}
 	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
 		refusal, strategies = facts.Result{Reason: reasonOf(limit), Limit: limit}, []strategy{d.evictingFinished(d.awaitFreedLimit)}
 	}

@@ -26,9 +26,10 @@ import (
 // executor stands in for pkg/execute. It uses the functions of that package to compute what a step writes, but it
 // writes to the simulated cluster and cloud, at once and without retries.
 type executor struct {
-	cluster *controlplane.Cluster
-	cloud   *Cloud
-	manager *manager
+	cluster    *controlplane.Cluster
+	cloud      *Cloud
+	manager    *manager
+	autoscaler *Autoscaler
 
 	skipped []string
 }
@@ -42,6 +43,8 @@ func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) err
 	e.manager.cache.RecordReservations(p.ReservedFor())
 	e.manager.cache.RecordReadmitted(p.Readmitted)
 	e.manager.cache.RecordRemedies(p.Remedies)
+	e.manager.cache.RecordAutoscalerWaits(p.AutoscalerWaits)
+	e.autoscaler.see(p.Unschedulable, e.cluster.Now)
 	var errs []error
 	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
 	for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {

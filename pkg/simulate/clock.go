@@ -35,7 +35,7 @@ func (c *Clock) At(at time.Time, do func() error) { c.Events.Add(at, do) }
 
 // Next returns the time of the next event, or zero if nothing more will happen.
 func (c *Clock) Next() time.Time {
-	next := timeline.Earliest(c.requeueAt, c.World.NextChange(), c.nextBoot(), c.Events.Next())
+	next := timeline.Earliest(c.requeueAt, c.World.NextChange(), c.nextBoot(), c.World.Autoscaler.nextArrival(), c.Events.Next())
 	if !next.IsZero() && next.Before(c.World.Now) {
 		return c.World.Now
 	}
@@ -92,6 +92,7 @@ func (c *Clock) advance(to time.Time) error {
 	c.requeueAt = time.Time{}
 	c.World.Advance(to)
 	c.boot()
+	c.World.addAutoscalerNodes()
 	return c.Events.Run(to)
 }
 

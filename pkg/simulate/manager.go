@@ -30,6 +30,8 @@ type manager struct {
 	fitInformers informers.SharedInformerFactory
 
 	books bookkeeper
+	// autoscaler names the autoscaler that the manager finds in the cluster. It may be empty.
+	autoscaler string
 
 	// These fields are lost when the manager restarts.
 	config    *v1alpha1.Config
@@ -43,6 +45,7 @@ type manager struct {
 func (m *manager) start(config *v1alpha1.Config, saved state.SavedState, objects *store.Store) {
 	m.config, m.cache, m.scheduler = config, state.New(config), scheduler.New(m.fit)
 	m.cache.Restore(saved)
+	m.cache.SetFoundAutoscaler(m.autoscaler)
 	m.books.open(config)
 	startInformers(m.cache, m.fitInformers, objects)
 	m.pollCloud()

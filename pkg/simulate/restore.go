@@ -39,7 +39,7 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	for _, o := range s.Objects {
 		w.restore(o)
 	}
-	w.manager.books.inherited = s.PastUsage
+	w.manager.books.inherited, w.manager.autoscaler = s.PastUsage, s.Autoscaler
 	w.startManager(s.SavedState)
 	// Until something changes, the manager sees exactly what the real cloud has listed.
 	w.manager.cache.SetGroups(s.observed(w))
@@ -65,6 +65,7 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 		Time:       w.Now,
 		Config:     w.Config,
 		NodeGroups: w.ListedGroups(),
+		Autoscaler: w.manager.autoscaler,
 		SavedState: w.manager.cache.SavedState(w.Now),
 		PastUsage:  w.manager.books.pastUsage(w.Now),
 	}

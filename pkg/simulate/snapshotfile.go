@@ -31,6 +31,7 @@ type ClusterSnapshot struct {
 	// Objects are never modified by a World.
 	Objects    []runtime.Object
 	NodeGroups []cloud.NodeGroup
+	Autoscaler string // Autoscaler names the autoscaler that was found in the cluster. It may be empty.
 	SavedState state.SavedState
 	// PastUsage is nil if the cluster has no ledger, or if the ledger could not be read.
 	PastUsage *snapshot.PastUsage
@@ -47,6 +48,7 @@ type snapshotFile struct {
 	Version    string              `json:"version,omitempty"`
 	Config     json.RawMessage     `json:"config"`
 	NodeGroups []nodeGroupFile     `json:"nodeGroups,omitempty"`
+	Autoscaler string              `json:"autoscaler,omitempty"`
 	SavedState state.SavedState    `json:"savedState,omitzero"`
 	PastUsage  *snapshot.PastUsage `json:"pastUsage,omitempty"`
 	Objects    []json.RawMessage   `json:"objects,omitempty"`
@@ -71,6 +73,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		Time:       s.Time,
 		Version:    s.Version,
 		Config:     configuration,
+		Autoscaler: s.Autoscaler,
 		SavedState: s.SavedState,
 		PastUsage:  s.PastUsage,
 	}
@@ -138,7 +141,9 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 		return nil, fmt.Errorf("apiVersion: must be %s; got %q. Read it with the capmgr that wrote it, version %q",
 			v1alpha1.ConfigurationAPIVersion, file.APIVersion, file.Version)
 	}
-	s := &ClusterSnapshot{Time: file.Time, Version: file.Version, SavedState: file.SavedState, PastUsage: file.PastUsage}
+	s := &ClusterSnapshot{
+		Time: file.Time, Version: file.Version, Autoscaler: file.Autoscaler, SavedState: file.SavedState, PastUsage: file.PastUsage,
+	}
 	var err error
 	if s.Config, _, err = v1alpha1.ParseConfig(file.Config); err != nil {
 		return nil, fmt.Errorf("config: %w", err)

@@ -67,7 +67,7 @@ func (s *ClusterSnapshot) Try(
 		}
 		return nil, err
 	}
-	t.LeftOut, t.Warnings = append(ofOtherSchedulers(config, objects), others...), warnings
+	t.LeftOut, t.Warnings = append(ofOtherSchedulers(config, objects), others...), append(warnings, t.Warnings...)
 	nameOtherSchedulers(t, config, objects)
 	return t, nil
 }
@@ -172,6 +172,10 @@ func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*tr
 	if t.started() {
 		t.finish()
 	}
+	if t.needsAutoscaler {
+		t.out.Warnings = append(t.out.Warnings, fmt.Sprintf("this assumes that %s adds suitable nodes within %.0f minutes. "+
+			"Their price is unknown, and is not included", w.Decided().Autoscaler.Name, w.Autoscaler.BootTime.Minutes()))
+	}
 	return t.out, nil
 }
 
@@ -181,6 +185,8 @@ type observed struct {
 	forecast *Forecast
 	gangs    map[snapshot.GangID]bool
 	out      *trial.Trial
+
+	needsAutoscaler bool
 }
 
 func (t *observed) applied(p *plan.Plan) {
@@ -190,6 +196,9 @@ func (t *observed) applied(p *plan.Plan) {
 				t.addWorkload(s)
 			}
 		}
+	}
+	for _, w := range p.AutoscalerWaits {
+		t.needsAutoscaler = t.needsAutoscaler || t.gangs[w.Gang]
 	}
 	if t.forecast.unknownEnd != "" { // What happens after an unknown end depends on what else is submitted.
 		return

@@ -28,6 +28,9 @@ type World struct {
 	// Config is the configuration that the manager reads when it starts. See Restart.
 	Config *v1alpha1.Config
 
+	// Autoscaler adds nodes for the pods that plans mark as unschedulable.
+	Autoscaler *Autoscaler
+
 	manager *manager
 }
 
@@ -57,10 +60,10 @@ func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time
 		}
 		groups[c.Name].setExternal(c)
 	}
-	w := &World{Cloud: &Cloud{Groups: groups}, Config: config}
+	w := &World{Cloud: &Cloud{Groups: groups}, Config: config, Autoscaler: &Autoscaler{BootTime: v1alpha1.DefaultExpectedBootTime}}
 	w.manager = &manager{cloud: w.Cloud, fit: checker}
 	w.Cluster = controlplane.New(start, w.manager)
-	w.executor = &executor{cluster: w.Cluster, cloud: w.Cloud, manager: w.manager}
+	w.executor = &executor{cluster: w.Cluster, cloud: w.Cloud, manager: w.manager, autoscaler: w.Autoscaler}
 	return w, nil
 }
 

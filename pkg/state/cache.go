@@ -33,6 +33,7 @@ type Cache struct {
 	*cloudCache
 	*gpuCache
 	*purchaseCache
+	*autoscalerCache
 
 	// These parts hold the other objects.
 	*queueCache
@@ -70,6 +71,7 @@ func New(config *v1alpha1.Config) *Cache {
 	c.gpuCache = newGPUCache(t, s, c.lastSnapshot, c.podCache, c.nodeCache, c.cloudCache)
 	c.purchaseCache = newPurchaseCache(t, s, c.lastSnapshot, c.podCache, c.nodeCache)
 
+	c.autoscalerCache = &autoscalerCache{tracker: t, settings: s}
 	c.assumptions = newAssumptions(t, c.podCache, c.nodeCache)
 	c.history = newHistory(t, c.lastSnapshot)
 
@@ -98,6 +100,7 @@ func (c *Cache) advance(now time.Time) {
 
 	// Gangs depend on limits, queues and devices, so those come first.
 	c.settings.addLimits(s)
+	c.autoscalerCache.addTo(s, c.history.autoscalerWaits)
 	purchases.addWarmPurchaseAttempts()
 	c.queueCache.addTo(s)
 	c.deviceCache.addTo(s)

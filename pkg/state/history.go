@@ -18,6 +18,8 @@ type history struct {
 // memories holds all the data of history. A standby replaces it as a whole when it becomes the leader, so a new
 // field is discarded then without any further code.
 type memories struct {
+	autoscalerWaits autoscalerWaits
+
 	records      *gangRecords
 	relocations  relocations
 	runs         runHistory

@@ -20,6 +20,7 @@ type nodeBuilder struct {
 	snapshot    *snapshot.Snapshot
 	requests    []*v1alpha1.CapacityRequest // See readRequests.
 	last        *lastSnapshot
+	pods        *podCache
 	nodes       *nodeCache
 	groups      *cloudCache
 	purchases   *purchaseCache
@@ -113,6 +114,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 		n.UnusableReason = "its instance is terminating"
 	}
 	b.awaitNewNode(n, member)
+	b.awaitOtherSchedulers(n)
 	n.Usable = n.UnusableReason == ""
 	n.UsableSince = b.nodeHistory.usableSince(b.snapshot.Now, n)
 	n.NotReadySince = b.nodeHistory.notReadySince(n)

@@ -13,12 +13,13 @@ import (
 type nodeHistory struct {
 	boots     map[string]boot
 	idleSince map[string]time.Time
+	openings  map[string]opening
 	// complete is true once a snapshot has been made. From then on, a node that is new has just registered.
 	complete bool
 }
 
 func newNodeHistory() nodeHistory {
-	return nodeHistory{boots: map[string]boot{}, idleSince: map[string]time.Time{}}
+	return nodeHistory{boots: map[string]boot{}, idleSince: map[string]time.Time{}, openings: map[string]opening{}}
 }
 
 // boot is what has been observed about the start of a node.
@@ -33,6 +34,7 @@ type boot struct {
 // forget drops the history of a deleted node.
 func (h *nodeHistory) forget(node string) {
 	delete(h.boots, node)
+	delete(h.openings, node)
 	delete(h.idleSince, node)
 }
 

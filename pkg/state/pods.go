@@ -26,6 +26,8 @@ type podCache struct {
 	terminating    map[types.UID]*pod // These are the bound pods that the API server is deleting.
 	forAutoscalers map[types.UID]bool // These are the pending pods for which external autoscalers add nodes.
 	drainRules     *fit.DrainRules    // These include the PodDisruptionBudgets.
+
+	pendingOfOthers map[types.UID]*pod // These are the pods that wait for another scheduler.
 }
 
 func newPodCache(t *tracker, index *workloadIndex) *podCache {
@@ -39,6 +41,8 @@ func newPodCache(t *tracker, index *workloadIndex) *podCache {
 		reservations:   map[string]*pod{},
 		forAutoscalers: map[types.UID]bool{},
 		drainRules:     fit.NewDrainRules(),
+
+		pendingOfOthers: map[types.UID]*pod{},
 	}
 }
 
@@ -159,6 +163,10 @@ func (c *podCache) set(p *pod) {
 	if object.DeletionTimestamp != nil && object.Spec.NodeName != "" {
 		c.terminating[object.UID] = p
 	}
+	delete(c.pendingOfOthers, object.UID)
+	if !p.ours && isSchedulable(object) {
+		c.pendingOfOthers[object.UID] = p
+	}
 	delete(c.forAutoscalers, object.UID)
 	if p.isForAutoscalers() {
 		c.forAutoscalers[object.UID] = true
@@ -179,6 +187,7 @@ func (c *podCache) remove(p *pod) {
 	delete(c.sharing, uid)
 	delete(c.terminating, uid)
 	delete(c.forAutoscalers, uid)
+	delete(c.pendingOfOthers, uid)
 }
 
 // growthOf returns how much more a pod requests now than the least that it has ever requested on its node. The previous version of the pod

@@ -84,9 +84,9 @@ func (c *settings) UsesUnschedulablePods() bool {
 	return slices.ContainsFunc(c.config.NodeGroups, watches)
 }
 
-// ProtectsGangs reports whether the cluster may run Karpenter, from whose consolidation running gangs need protection.
-func (c *settings) ProtectsGangs() bool {
-	return slices.ContainsFunc(c.config.NodeGroups, func(g v1alpha1.NodeGroup) bool {
+// ProtectsGangs reports whether the cluster may run an autoscaler, from whose consolidation running gangs need protection.
+func (c *autoscalerCache) ProtectsGangs() bool {
+	return c.Autoscaler() != "" || slices.ContainsFunc(c.config.NodeGroups, func(g v1alpha1.NodeGroup) bool {
 		return g.Provider == v1alpha1.ProviderUnschedulablePods || g.Provider == v1alpha1.ProviderKarpenter
 	})
 }

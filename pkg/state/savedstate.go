@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // SavedState is what a leader persists for the next one, because no object in the cluster keeps it for long enough. For example, a
@@ -26,6 +27,8 @@ type SavedState struct {
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
 	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
+	// AutoscalerWaits records since when pods have been waiting for the cluster's own autoscaler.
+	AutoscalerWaits []snapshot.AutoscalerWait `json:"autoscalerWaits,omitempty"`
 	// DefaultQueue is the queue to which this leader admitted workloads without a queue label.
 	DefaultQueue string `json:"defaultQueue,omitempty"`
 }
@@ -87,6 +90,7 @@ func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
 	maps.Copy(m.groupHistory.interrupted, saved.InterruptedPools)
 	maps.Copy(m.runs.series, saved.Series)
 	m.queueHistory.missingSince, m.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
+	m.autoscalerWaits = saved.AutoscalerWaits
 	m.faults.restore(saved.Rejections)
 	m.records.restore(saved.Gangs, saved.Preemptions)
 }
@@ -98,6 +102,8 @@ func (m *memories) save(now time.Time) SavedState {
 		Gangs:         m.records.savedGangs(now),
 		MissingQueues: m.queueHistory.missingSince,
 		Rejections:    m.faults.saved(),
+
+		AutoscalerWaits: m.autoscalerWaits.saved(now),
 	}
 	if len(m.runs.series) > 0 {
 		saved.Series = maps.Clone(m.runs.series)
@@ -114,6 +120,7 @@ func (m *memories) isSaved(saved SavedState, now time.Time) bool {
 		maps.EqualFunc(m.groupHistory.interrupted, saved.InterruptedPools, time.Time.Equal) &&
 		maps.EqualFunc(m.records.savedGangs(now), saved.Gangs, SavedGang.equal) &&
 		maps.EqualFunc(m.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
+		slices.Equal(m.autoscalerWaits.saved(now), saved.AutoscalerWaits) &&
 		m.runs.isSaved(saved.Series, now) &&
 		slices.Equal(m.faults.saved(), saved.Rejections)
 }

@@ -84,6 +84,8 @@ var events = map[string]struct {
 	"expect-step-text": {1, "TEXT: fail unless a step of any plan so far contains the text", expectStepText},
 	"expect-nodes":     {1, "N: fail unless there are N nodes", expectNodes},
 	"expect-bound":     {2, "PREFIX N: fail unless N pods whose names begin so have a node", expectBound},
+	"expect-unschedulable": {2,
+		"PREFIX N: fail unless the cluster's autoscaler gets to see N pods whose names begin so", expectUnschedulable},
 	"expect-replicas": {3,
 		"GANG GROUP N: fail unless replicas and maxReplicas let KubeRay create N replicas", expectReplicas},
 	"expect-budget": {2, "QUEUE within|forecast|spent: fail unless that is the warning about its monthly budget", expectBudget},
@@ -103,6 +105,7 @@ var events = map[string]struct {
 	"pass": {1, "DURATION: let the cluster run, with the manager, booting instances and all controllers; print as run does",
 		pass},
 	"boot-time":    {2, "GROUP DURATION: how long its instances need during pass, including those that are booting", bootTime},
+	"autoscaler":   {1, "DURATION|never: how long the cluster's own autoscaler needs for a node during pass", autoscalerBootTime},
 	"pod-interval": {1, "DURATION: controllers create the pods of a workload one by one, with this pause", podInterval},
 
 	"create":   {1, "FILE: create the objects of another file of the scenario", createFile},

@@ -37,6 +37,11 @@ type Plan struct {
 	// AwaitingNodes are gangs with a claim to nodes that are on their way and were not bought for them.
 	AwaitingNodes []snapshot.GangID `json:"-"`
 
+	// Unschedulable are the pods that the cluster's own autoscaler gets to see.
+	Unschedulable []UnschedulablePod `json:"unschedulable,omitempty"`
+	// AutoscalerWaits stay in effect until the next plan replaces them. They are sorted by gang and subgroup.
+	AutoscalerWaits []snapshot.AutoscalerWait `json:"-"`
+
 	// Nominations maps the UID of a pod to the node that is held for it until other pods have left.
 	Nominations map[string]string `json:"-"`
 
@@ -63,6 +68,13 @@ type Plan struct {
 	// RequeueAt is when the passage of time alone may change the decision, for instance because a node has been idle for long enough.
 	// If it is zero, only an event can change the decision.
 	RequeueAt time.Time `json:"-"`
+}
+
+// UnschedulablePod is a pod that is marked as unschedulable, so that the cluster's own autoscaler adds or keeps a node for it.
+type UnschedulablePod struct {
+	PodRef
+	// ExistingNode is where capacity is held for the pod until its gang starts. It is empty if the pod needs a new node.
+	ExistingNode string `json:"existingNode,omitempty"`
 }
 
 // Step is one change of the cluster or the cloud: CreateCapacityRequest, UpdateCapacityRequest, Evict,

@@ -47,8 +47,8 @@ type Node struct {
 	// instance stays.
 	Interruption string
 
-	// AwaitedUntil is set while a new node still lacks something that its gang needs, such as a label. At that time the wait ends, and the
-	// node becomes usable as it is.
+	// AwaitedUntil is set while a new node still lacks something that its gang needs, such as a label, or while other schedulers have the
+	// first turn on it. At that time the wait ends, and the node becomes usable as it is.
 	AwaitedUntil time.Time
 
 	// DrainAt is when the node is drained, ahead of the end of its Capacity Block or the start of its maintenance. It is zero if no end is

@@ -39,6 +39,9 @@ type Snapshot struct {
 	// SpareFactor.
 	RecentStarts []Start
 
+	// Autoscaler adds the nodes that capmgr does not buy.
+	Autoscaler Autoscaler
+
 	// DeviceClasses is sorted by name.
 	DeviceClasses []*resourcev1.DeviceClass
 	// AllocatedClaims holds the claims whose devices are in use, sorted by namespace and name.

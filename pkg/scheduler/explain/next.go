@@ -25,6 +25,8 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		return t.nextAction, t.advice
 	case r.OverBudget != nil:
 		return overBudgetSteps(r.OverBudget)
+	case r.Autoscaler != nil:
+		return x.autoscalerSteps(r.Autoscaler)
 	case r.MaxGPUs > 0 && x.Market == nil:
 		return plainSteps("", "Request fewer GPUs, add nodes, or configure a node group")
 	case r.MaxGPUs > 0:

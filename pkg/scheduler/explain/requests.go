@@ -31,6 +31,8 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 		return "NotNeeded", message.Plain("the rest of the gang no longer fits")
 	case facts.RestIsFreed:
 		return "NotNeeded", message.Plain(usableText(p) + ", and other pods make room for the rest of the gang")
+	case facts.RestNotAdded:
+		return "NotNeeded", message.Format("%s has added no node for the rest of the gang", x.Snapshot.Autoscaler.Name)
 	case facts.NodesLost:
 		return "NodeLost", message.Format("lost %d of %s", len(p.Lost), plan.Count(p.Requested, "instance"))
 	case facts.DriverFailed:

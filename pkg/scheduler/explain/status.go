@@ -81,6 +81,8 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	s.Obstacle = r.Obstacle()
 	place := maxPlaces + 1
 	switch {
+	case r.Autoscaler != nil: // Nothing is known about when its nodes come.
+		x.addNodeGroups(g, r, &s)
 	case !r.Holds && r.WaitsForCapacity():
 		place = x.placeOf(g)
 		x.addStart(o, g, place, &s)
@@ -170,6 +172,8 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 		return causeTexts(r).message
 	case r.OverBudget != nil:
 		return overBudgetText(r.OverBudget)
+	case r.Autoscaler != nil:
+		return x.autoscalerText(r)
 	case r.Err != nil && r.Item != nil:
 		return message.Format("the fit check failed%s", quote(r.Item.Gang, r.Err.Error()))
 	case r.Err != nil:

@@ -55,6 +55,7 @@ const (
 	NodesUnused
 	RestTaken
 	RestIsFreed
+	RestNotAdded
 	NodesLost
 	DriverFailed
 	TimedOut

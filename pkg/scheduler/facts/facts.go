@@ -39,6 +39,7 @@ type Result struct {
 	Purchase    *scaling.Purchase    // Purchase is set if this decision buys nodes.
 	Progress    *scaling.Progress    // Progress is set if an earlier decision has bought nodes.
 	Unavailable *scaling.Unavailable // Unavailable says why no nodes are bought.
+	Autoscaler  *Autoscaler          // Autoscaler is set if pods wait for the cluster's autoscaler, or have just waited in vain.
 
 	Victims   []*preempt.Victim   // Victims are evicted now.
 	Relocated bool                // Relocated is true if the victims fit elsewhere.
@@ -57,6 +58,19 @@ type Result struct {
 
 	Provisional bool // Provisional is true if the result is likely to change within seconds.
 }
+
+// Autoscaler is the wait of some pods for nodes from the cluster's own autoscaler.
+type Autoscaler struct {
+	scaling.Wait
+	// Unplaced has the pods that need new nodes. It is empty after a timeout.
+	Unplaced []*snapshot.Pod
+}
+
+// HasFailed reports whether this wait or the one before it has timed out.
+func (a *Autoscaler) HasFailed() bool { return a.TimedOut || a.Timeouts > 0 }
+
+// AwaitsAutoscaler reports whether capacity is held for pods until the cluster's autoscaler has added the rest.
+func (r *Result) AwaitsAutoscaler() bool { return r.Holds && r.Autoscaler != nil }
 
 // OverBudget is a monthly budget that does not allow some pods to start.
 type OverBudget struct {
@@ -110,6 +124,8 @@ func (r *Result) needsAction() bool {
 		return !r.Cause.passes()
 	case r.OverBudget != nil:
 		return !r.OverBudget.EndsWithMonth()
+	case r.Autoscaler != nil:
+		return r.Autoscaler.HasFailed()
 	case r.Holds:
 		return r.Purchase == nil && r.Progress != nil && r.Progress.NotAccepted
 	case r.Reason == plan.BackingOff: // Nodes or kubelets have failed, unless the next decision simply tries again.
@@ -138,6 +154,8 @@ type Outcome struct {
 	Next     *Result            // Next is the result of the first unit that has to wait.
 	Waits    map[string]*Result // Waits has the same for each group.
 	Unwanted []string           // Unwanted names the groups that need none of their remaining units.
+
+	UnitsAwaitingNodes []*Result // These are the results of all units that have capacity once new nodes are usable.
 
 	Capped []Cap
 

@@ -1,0 +1,45 @@
+package explain
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// autoscalerText says for which pods the cluster's autoscaler is expected to add nodes, or that it has not done so.
+func (x *Explainer) autoscalerText(r *facts.Result) message.Text {
+	a, name := r.Autoscaler, x.Snapshot.Autoscaler.Name
+	if a.TimedOut {
+		text := message.Format("%s did not add the nodes that it needs by %s", name, x.clock(a.Deadline))
+		if r.Nodes != nil {
+			return followedBy(text, x.NodesText(r))
+		}
+		return text
+	}
+	if r.Item.Unit != nil {
+		return message.Format("%s is expected to add a node for it", name)
+	}
+	pods := podsText(r.Item.Gang.Gang, func(group string) int { return countOf(a.Unplaced, group) })
+	text := message.Format("%s is expected to add nodes for %s", name, pods)
+	if len(a.Unplaced) == 1 {
+		text = message.Format("%s is expected to add a node for %s", name, pods)
+	}
+	switch {
+	case r.Purchase != nil && a.Timeouts > 0:
+		return text.Then("capmgr buys the nodes for its other pods after that")
+	case r.Purchase != nil || r.Progress != nil:
+		return text.Then("capmgr buys the nodes for its other pods")
+	}
+	return text
+}
+
+// autoscalerSteps says when a wait for the autoscaler ends or begins again.
+func (x *Explainer) autoscalerSteps(a *facts.Autoscaler) (action, advice message.Text) {
+	name := x.Snapshot.Autoscaler.Name
+	if a.HasFailed() {
+		advice = message.Format("Check the events of its pods to see why %s adds no nodes for them", name)
+	}
+	if a.TimedOut {
+		return message.Format("It starts when capacity is free. capmgr asks %s again at %s", name, x.clock(a.RetryAt)), advice
+	}
+	return message.Format("It starts when the nodes are usable. If that takes until %s, capmgr tries other ways", x.clock(a.Deadline)), advice
+}

@@ -1,0 +1,87 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// autoscalerCache knows whether the cluster has an autoscaler of its own.
+type autoscalerCache struct {
+	*tracker
+	*settings
+
+	found string
+}
+
+// SetFoundAutoscaler records the name of the autoscaler that runs in the cluster, or "" if none was found.
+func (c *autoscalerCache) SetFoundAutoscaler(name string) {
+	c.changeIf(func() bool {
+		changed := c.found != name
+		c.found = name
+		return changed
+	})
+}
+
+// FoundAutoscaler returns what SetFoundAutoscaler was last called with.
+func (c *autoscalerCache) FoundAutoscaler() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.found
+}
+
+// Autoscaler returns the name of the autoscaler that capmgr relies on, or "" if there is none.
+func (c *autoscalerCache) Autoscaler() string { return c.assumedAutoscaler(c.FoundAutoscaler()) }
+
+func (c *settings) assumedAutoscaler(found string) string {
+	switch c.config.ExternalAutoscaler {
+	case v1alpha1.AutoscalerDisabled:
+		return ""
+	case v1alpha1.AutoscalerEnabled:
+		return cmp.Or(found, "the cluster's autoscaler")
+	}
+	return found
+}
+
+// addTo adds the autoscaler to a snapshot. It gets as much time as the slowest node group.
+func (c *autoscalerCache) addTo(s *snapshot.Snapshot, waits autoscalerWaits) {
+	name := c.assumedAutoscaler(c.found)
+	if name == "" {
+		return
+	}
+	var timeout time.Duration
+	for k := range c.config.NodeGroups {
+		timeout = max(timeout, ptr.Deref(duration(c.config.NodeGroups[k].ProvisionTimeout), 0))
+	}
+	s.Autoscaler = snapshot.Autoscaler{Name: name, ProvisionTimeout: cmp.Or(timeout, v1alpha1.DefaultProvisionTimeout), Waits: waits}
+}
+
+// autoscalerWaits is what the last decision has recorded. The list is replaced and never modified.
+type autoscalerWaits []snapshot.AutoscalerWait
+
+// RecordAutoscalerWaits records which pods of the latest decision wait for the autoscaler, or have waited in vain.
+func (h *history) RecordAutoscalerWaits(waits []snapshot.AutoscalerWait) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.autoscalerWaits = waits
+}
+
+// maxSavedWaits limits the size of the ConfigMap. The waits that are left out begin again after a restart.
+const maxSavedWaits = 200
+
+// saved returns the waits that the next leader needs, the oldest first.
+func (all autoscalerWaits) saved(now time.Time) (saved []snapshot.AutoscalerWait) {
+	for _, w := range all {
+		if w.Timeouts > 0 || now.Sub(w.Since) >= saveAfter {
+			w.Since = w.Since.UTC() // This lets a wait be compared with its parsed form.
+			saved = append(saved, w)
+		}
+	}
+	slices.SortStableFunc(saved, func(a, b snapshot.AutoscalerWait) int { return a.Since.Compare(b.Since) })
+	return saved[:min(len(saved), maxSavedWaits)]
+}
