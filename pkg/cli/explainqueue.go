@@ -156,6 +156,11 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 // addMistakes adds notes about mistakes that cannot be seen from any single limit.
 func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queuev2.Queue) {
 	e.Notes = append(e.Notes, lint.QueueKeys(q)...)
+	for _, c := range q.Status.Conditions {
+		if c.Type == queuev2.QueueActive && c.Reason == "AboveLimit" {
+			e.Notes = append(e.Notes, "The queue is above its limit: "+c.Message)
+		}
+	}
 	for _, conflict := range []*lint.QuotaConflict{lint.CheckQuota(q, queues), lint.CheckChildren(q, queues)} {
 		if conflict != nil {
 			e.Notes = append(e.Notes, message.Plain(conflict.String()).Capitalized().String())

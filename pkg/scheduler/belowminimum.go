@@ -87,7 +87,7 @@ func lacksCapacity(o *facts.Outcome) bool {
 }
 
 // podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten
-// minutes after repeated failures.
+// minutes after repeated failures. An administrator gets as long to correct a queue that refuses the replacement.
 const podReplacementTimeout = 11 * time.Minute
 
 // awaitsPodsUntil returns how long a gang may wait for its missing pods before it is stopped. It returns zero if capacity for the pods is
@@ -99,7 +99,9 @@ func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 		unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit),
 		unavailable != nil && unavailable.WaitsForRoom() && d.awaitsRoom(o.Result.Item):
 		return time.Time{}
-	case o.WasComplete && len(o.NotCreated) > 0:
+	case d.keepsPurchase(o.Info):
+		return time.Time{}
+	case o.WasComplete && len(o.NotCreated) > 0, d.isHeldUpByQueue(o.Info):
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
 	}
 	return o.BelowMinimumSince.Add(o.BelowMinimumGrace)

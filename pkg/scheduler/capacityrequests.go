@@ -23,7 +23,7 @@ func (d *decision) settleRequests() {
 		progress := scaling.ProgressOf(d.snapshot, b)
 		g := d.gangs[b.Gang]
 		d.buyers[b.Gang] = true
-		switch blocked := d.neverStarts(b, g); {
+		switch blocked := d.neverStarts(b, g, progress); {
 		case g == nil && !b.Warm:
 			d.updateRequest(b, plan.RequestReleased, facts.GangGone, nil)
 		case blocked != nil:
@@ -82,15 +82,22 @@ func priorityOf(g *gang.Info) int32 {
 }
 
 // neverStarts returns the reason why a gang will not use the nodes that were bought for it, or nil if it may still use them.
-func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info) *facts.Result {
+//
+// An obstacle in the gang's queue may be a mistake that is about to be corrected, so the gang keeps its nodes until the provision timeout.
+// A budget is more often really spent, and must not pay for idle nodes. In that case, the gang keeps them only while they boot.
+func (d *decision) neverStarts(b *snapshot.CapacityRequest, g *gang.Info, progress scaling.Progress) *facts.Result {
 	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
 		return nil
 	}
-	if r := d.notAdmitted(g); r != nil && r.Cause != facts.OldPodsTerminating {
+	if r := d.refusalOfQueue(g); r != nil {
+		if d.hasPassed(progress.Deadline) {
+			return r
+		}
+	} else if r := d.notAdmitted(g); r != nil && r.Cause != facts.OldPodsTerminating {
 		return r
 	}
-	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
-		return &facts.Result{Limit: limit}
+	if !progress.Complete() {
+		return nil
 	}
 	return d.budgetSpent(g, nil)
 }

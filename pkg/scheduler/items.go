@@ -24,7 +24,7 @@ func (d *decision) nextItemFrom(g *gang.Info, position int) *queue.Item {
 	if !g.HasMinimum && !o.Result.Holds {
 		return &queue.Item{Gang: g, Pods: g.Missing, Request: g.MissingRequest}
 	}
-	if o.Result.Reason != plan.Running || d.queues.ByName[g.Queue] == nil {
+	if o.Result.Reason != plan.Running {
 		return nil
 	}
 	return d.nextUnit(o, position)
@@ -87,7 +87,7 @@ func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
 // pushNextUnit adds a gang's next elastic unit to its queue. The gang must be running or about to start.
 func (d *decision) pushNextUnit(o *facts.Outcome) {
 	switch item := d.nextItem(o.Info); {
-	case item == nil || item.Unit == nil || d.victims.OfGang[o.ID] > 0:
+	case item == nil || item.Unit == nil || d.victims.OfGang[o.ID] > 0 || d.queues.ByName[o.Queue] == nil:
 	case item.Unit.Opportunistic:
 		d.opportunistic = append(d.opportunistic, item)
 	default:

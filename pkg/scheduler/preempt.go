@@ -22,6 +22,9 @@ func (d *decision) mayStopWork(item *queue.Item) bool {
 	if item.Unit != nil && (g.Ray.NeedsAllPodsToStart || slices.Contains(d.reclaimable, g)) || !d.mayEvict(item) {
 		return false
 	}
+	if d.awaitsLimitCorrection(item) {
+		return false
+	}
 	return g.VictimsEvictedAt.IsZero() || len(d.outcome(g).Bind) > 0 ||
 		d.hasPassed(g.VictimsEvictedAt.Add(preempt.RetryPause))
 }
@@ -179,50 +182,6 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 		}
 		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
 	}
-}
-
-// enforceQueueLimits evicts work from queues that exceed their limit, which happens when a limit is lowered. Elastic replicas go first, and
-// one decision evicts only a limited number of pods.
-//
-// Usage that comes from resizing pods in place is reported but tolerated. A victim would be punished for a change to another pod, and
-// nothing else can start in the queue anyway until it is within its limit again.
-func (d *decision) enforceQueueLimits() {
-	for _, k := range d.overLimit {
-		q := d.queues.All[k]
-		for dim := range snapshot.NumDimensions {
-			for limit := q.Limit.Of(dim); dim.Of(q.Allocated) > limit; {
-				if most := d.snapshot.Limits.MaxEvictions; most > 0 && d.victims.Evicted >= most {
-					return // The next decision continues the evictions.
-				}
-				if dim.Of(q.Allocated.Sub(d.growthIn(q))) <= limit {
-					d.plan.Queues[k].OverLimit = explain.GrownOverLimit(q, dim)
-					break
-				}
-				reason := explain.OverLimit(q, dim)
-				victim := d.preemption.EvictFrom(q, dim)
-				if victim == nil {
-					d.plan.Queues[k].OverLimit = explain.StaysOverLimit(q, dim)
-					break
-				}
-				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Reason: reason})
-			}
-		}
-	}
-}
-
-// growthIn returns how much in-place resizes have added to the pods of a queue and its descendants. Evicted pods do not count.
-func (d *decision) growthIn(q *queue.Queue) (growth snapshot.Resources) {
-	for _, child := range q.Children {
-		growth = growth.Add(d.growthIn(child))
-	}
-	for g := range q.Gangs {
-		for _, p := range g.Running {
-			if !p.Growth.IsZero() && !d.victims.IsEvicted(p) {
-				growth = growth.Add(p.Growth)
-			}
-		}
-	}
-	return growth
 }
 
 // evictInterrupted evicts the pods from nodes whose instance is about to be interrupted, so that their gangs get other capacity while the

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// TestPreemption covers preemption within a queue, reclaim between queues, and evictions for a lowered limit.
+// TestPreemption covers preemption within a queue, reclaim between queues, and a lowered limit.
 func TestPreemption(t *testing.T) {
 	const train, inference = 50, 125
 	cases := map[string]struct {
@@ -181,15 +181,13 @@ func TestPreemption(t *testing.T) {
 				c.addGang("one", "q", train, 1, 1, 3)
 				c.addGang("serve", "q", inference, 1, 1, 4)
 			},
-			[]string{
-				"evict 2 pods of gang/default/wide (queue q) because of q: wide-2, wide-1",
-				"evict all pods of gang/default/one (queue q) because of q: one-0",
-			},
+			nil,
 		},
 		"idle Ray workers evicted before busy ones": {
 			func(c *testCluster) {
-				c.addQueue("q", "", unlimited, 2)
+				c.addQueue("q", "", unlimited, 4)
 				c.addNodes(4, 1)
+				c.addGang("serve", "q", inference, 2, 2)
 				g := c.addGang("wide", "q", train, 1, 4, 0, 1, 2, 3)
 				g.Ray.Status = &snapshot.RayStatus{Fresh: true}
 				for k, p := range g.Members {
@@ -200,7 +198,7 @@ func TestPreemption(t *testing.T) {
 				}
 			},
 			[]string{
-				"evict 2 pods of gang/default/wide (queue q) because of q: wide-1, wide-0",
+				"evict 2 pods of gang/default/wide (queue q) for gang/default/serve: wide-1, wide-0",
 			},
 		},
 		"disruption budget for part of a gang": {

@@ -137,6 +137,9 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	if d.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
 		return nil // Keep the workers, so that the next decision can buy other nodes or evict for them.
 	}
+	if r == nil && (d.queues.ByName[g.Queue] == nil || d.keepsPurchase(g)) {
+		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
+	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
 		remaining := d.remainingReplicas(o, grp)

@@ -20,8 +20,8 @@ type queueHistory struct {
 // addTo adds two things to a snapshot: when the queues of running gangs went missing, and when each queue last had a pod started.
 func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) {
 	isOrphan := func(g *snapshot.Gang) bool { return lacksQueue(snap, g) }
-	haveSameName := func(a, b *snapshot.Queue) bool { return a == b || a.Name == b.Name }
-	if len(h.missingSince) > 0 || !slices.EqualFunc(h.seen, snap.Queues, haveSameName) || slices.ContainsFunc(changed, isOrphan) {
+	haveSamePlace := func(a, b *snapshot.Queue) bool { return a == b || a.Name == b.Name && a.Parent == b.Parent }
+	if len(h.missingSince) > 0 || !slices.EqualFunc(h.seen, snap.Queues, haveSamePlace) || slices.ContainsFunc(changed, isOrphan) {
 		h.missingSince, h.seen = h.missingQueues(snap), snap.Queues
 	}
 	starts := map[string]time.Time{}
@@ -43,7 +43,7 @@ func (h *queueHistory) addTo(snap *snapshot.Snapshot, changed []*snapshot.Gang) 
 	snap.MissingQueues, snap.LastStarts = h.missingSince, h.lastStarts
 }
 
-// missingQueues finds the missing queues that running gangs name or were admitted to, and returns when each went missing. It returns nil if
+// missingQueues finds the missing queues that running gangs or warm nodes depend on, and returns when each went missing. It returns nil if
 // no queue is missing.
 func (h *queueHistory) missingQueues(snap *snapshot.Snapshot) (since map[string]time.Time) {
 	add := func(queue string) {
@@ -61,6 +61,9 @@ func (h *queueHistory) missingQueues(snap *snapshot.Snapshot) (since map[string]
 		if a.Queue != "" && snap.Queue(a.Queue) == nil {
 			add(a.Queue)
 		}
+	}
+	for _, name := range snap.MissingWarmQueues() {
+		add(name)
 	}
 	return since
 }

@@ -24,9 +24,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray/gcs/autoscalerpb"
 )
 
-// TestLowerQueueLimit lowers the limit of a queue. Of four workers, the idle one and the youngest busy one
-// are drained and deleted by name. When the limit is raised again, the desired replicas are restored.
-func TestLowerQueueLimit(t *testing.T) {
+// preemptor returns a pod that preempts the Ray workers of a queue, and gives them time to drain. The namespace has the name of the queue.
+func preemptor(queue, cpu string) *corev1.Pod {
+	p := newPod(queue, "preemptor", queue, cpu)
+	p.Labels[v1alpha1.PriorityClassLabel] = v1alpha1.PriorityClassBuildPreemptible
+	return p
+}
+
+// TestWorkersGiveWayByName lets a pod take the place of two of four workers. The idle one and the youngest busy one
+// are drained and deleted by name. When the limit is raised, the desired replicas are restored.
+func TestWorkersGiveWayByName(t *testing.T) {
 	t.Parallel()
 	s := sharedRayEnv(t, "by-name")
 	s.createQueue(t, "by-name", 2600) // a head and four workers
@@ -36,7 +43,7 @@ func TestLowerQueueLimit(t *testing.T) {
 	head := s.head(t, "by-name", "rc")
 	idle := before[1].Name
 	reportIdleWorkers(t, head, before, idle)
-	s.setQueueLimit(t, "by-name", 1600)
+	s.create(t, preemptor("by-name", "1"))
 	eventually(t, time.Minute, "two workers", func(ctx context.Context) (bool, string, error) {
 		pods, err := s.workers(ctx, "by-name", "rc")
 		return len(pods) == 2, fmt.Sprint(names(pods)), err
@@ -69,7 +76,7 @@ func TestLowerQueueLimit(t *testing.T) {
 			*rc.Spec.WorkerGroupSpecs[0].Replicas, rc.Annotations[v1alpha1.DesiredReplicasAnnotation])
 	}
 	generation := rc.Generation
-	s.setQueueLimit(t, "by-name", 2600)
+	s.setQueueLimit(t, "by-name", 3600)
 	eventually(t, 90*time.Second, "four workers again", func(ctx context.Context) (bool, string, error) {
 		pods, err := s.workers(ctx, "by-name", "rc")
 		return len(pods) == 4, fmt.Sprint(names(pods)), err
@@ -282,7 +289,7 @@ func TestMultiHostReplica(t *testing.T) {
 	if n := len(s.listWorkers(t, "hosts", "rc")); n != 6 {
 		t.Fatalf("%d hosts", n)
 	}
-	s.setQueueLimit(t, "hosts", 3100) // half a replica too few
+	s.create(t, preemptor("hosts", "500m")) // It needs half a replica.
 	eventually(t, time.Minute, "two replicas", func(ctx context.Context) (bool, string, error) {
 		pods, err := s.workers(ctx, "hosts", "rc")
 		return len(pods) == 4, fmt.Sprint(names(pods)), err

@@ -25,6 +25,7 @@ func (f *finder) findQueueMistakes() {
 		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
 		f.checkHourlyLimit(q)
 		f.checkQuota(q)
+		f.checkAboveLimit(q)
 		for _, warning := range q.Warnings {
 			f.add(queueMistake+"key/"+q.Name+"/"+warning, finding{
 				Class:   Wastes,
@@ -81,6 +82,19 @@ func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
 			forOperators("Its cheapest node, from node group %s, costs %s dollars per hour",
 				cheapest.Name, v1alpha1.Dollars(cheapest.Price))),
 	})
+}
+
+// checkAboveLimit reports a queue that uses more than its limit. No work is stopped for that, so a mistyped limit would otherwise go
+// unnoticed until the next workload arrives.
+func (f *finder) checkAboveLimit(q *snapshot.Queue) {
+	if status := f.Plan.Queue(q.Name); status != nil && status.OverLimit != "" {
+		f.add(queueMistake+"above-limit/"+q.Name, finding{
+			Class:   Wastes,
+			Cause:   message.Format("%s is above its limit", message.Queue(q.Name).Capitalized()),
+			Help:    message.Format("Check the limits of %s: %s", message.Queue(q.Name), status.OverLimit).Optional(),
+			Command: editQueue(q.Name),
+		})
+	}
 }
 
 // checkQuota reports a quota that the queue can never get because it exceeds an ancestor's limit.

@@ -83,3 +83,15 @@ func TestHourlyLimitIsComparedWithUsableNodeGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueAboveItsLimit(t *testing.T) {
+	s := incidents.Named("queue-at-limit").Snapshot
+	s.Queue("speech").Limit.MilliGPU = 1000
+	problems := overview.Of(incidents.Decide(s)).Problems
+	for _, p := range problems {
+		if p.Cause.String() == "Queue speech is above its limit" && strings.Contains(p.Help.String(), "8 GPUs of at most 1 GPU") {
+			return
+		}
+	}
+	t.Errorf("got %+v, want a problem that names the use and the limit", problems)
+}

@@ -14,7 +14,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
-	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
 
@@ -138,7 +137,7 @@ func TestCustomKindsAndDeletedObjectsAreHidden(t *testing.T) {
 	pods := []plan.PodRef{{UID: "1"}}
 	in.Plan.Steps = []plan.Step{
 		plan.Evict{Gang: own.Ref(), Pods: pods, Reason: explain.ForPreemptor(&gang.Info{Gang: &past}, false)},
-		plan.Suspend{Object: own.Ref(), Reason: explain.OverLimit(&queue.Queue{Queue: &snapshot.Queue{Name: past.Queue}}, 0)},
+		plan.Suspend{Object: own.Ref(), Reason: message.Format("because of %s", message.Queue(past.Queue))},
 		plan.Evict{Gang: secret.Ref(), Pods: pods, Beneficiary: own.Ref()},
 		plan.TerminateNode{Node: "secret-node", Reason: message.Plain("idle")},
 	}

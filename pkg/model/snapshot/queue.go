@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"iter"
+	"slices"
 	"time"
 )
 
@@ -75,4 +76,32 @@ func (s *Snapshot) Path(name string) (path []string) {
 		path = append(path, q.Name)
 	}
 	return path
+}
+
+// CorrectionTime is how long an administrator has to take back a change to a Queue or PriorityClass before work or nodes are lost to it.
+const CorrectionTime = 10 * time.Minute
+
+// MissingWarmQueues returns the sorted names of the queues that do not exist, although a warm minimum or a CapacityBuffer needs them as its
+// queue or as an ancestor of its queue.
+func (s *Snapshot) MissingWarmQueues() (missing []string) {
+	check := func(name string) {
+		for q := range s.Ancestry(name) {
+			name = q.Parent
+		}
+		if name != "" && s.Queue(name) == nil {
+			missing = append(missing, name)
+		}
+	}
+	for name, limits := range s.PurchaseLimits {
+		if limits.MinGPUs > 0 {
+			check(name)
+		}
+	}
+	for _, b := range s.Buffers {
+		if !b.IsDefault() {
+			check(b.Queue)
+		}
+	}
+	slices.Sort(missing)
+	return missing
 }

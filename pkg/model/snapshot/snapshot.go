@@ -20,7 +20,8 @@ type Snapshot struct {
 	Rev uint64    // Rev increases with every observed change.
 	Now time.Time // Now is the only clock that a decision has.
 
-	// NextOverdue is when the next terminating pod becomes slow or stuck. It is zero if none will.
+	// NextOverdue is when the next terminating pod becomes slow or stuck, or when a lowered PriorityClass takes effect. It is zero if
+	// neither is going to happen.
 	NextOverdue time.Time
 
 	// CloudPollInterval is how often the cloud is read, and therefore how old the lists of instances may be.
@@ -67,7 +68,7 @@ type Snapshot struct {
 
 	// Admissions covers the running gangs whose labels have changed since their admission. The oldest change comes first.
 	Admissions []Admission
-	// MissingQueues records when each queue went missing in which gangs are still running.
+	// MissingQueues records when each queue went missing in which gangs are still running, or which is among MissingWarmQueues.
 	MissingQueues map[string]time.Time
 	// LastStarts records, for each queue, when one of its pods was last bound.
 	LastStarts map[string]time.Time

@@ -6,7 +6,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // The functions in this file complete the sentence "It is being evicted".
@@ -53,12 +52,6 @@ func ForOwnMinimum() message.Text {
 // ToRestart is for a gang that cannot regain its minimum where it runs.
 func ToRestart() message.Text {
 	return message.Plain("to start again elsewhere, because it runs below its minimum, and the rest does not fit beside it")
-}
-
-// OverLimit is for work of a queue whose limit was lowered.
-func OverLimit(q *queue.Queue, d snapshot.Dimension) message.Text {
-	return message.Format("because %s uses %s and is limited to %s",
-		message.Queue(q.Name), d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }
 
 // ToSaveWork is for a gang that writes a checkpoint before its node is drained.

@@ -171,14 +171,8 @@ func moreNodesText(l *scaling.ExceededLimit) string {
 	}
 }
 
-// StaysOverLimit is for the status of a queue that uses more than its limit.
-func StaysOverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("it uses %s of at most %s, and the rest cannot be evicted",
-		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
-}
-
-// GrownOverLimit is for the status of a queue whose pods have been resized beyond its limit.
-func GrownOverLimit(q *queue.Queue, d snapshot.Dimension) string {
-	return fmt.Sprintf("it uses %s of at most %s, because pods were resized in place. Nothing is evicted for that",
+// AboveLimit is for the status of a queue that uses more than its limit, because the limit was lowered or pods were resized in place.
+func AboveLimit(q *queue.Queue, d snapshot.Dimension) string {
+	return fmt.Sprintf("it uses %s of at most %s. Running workloads continue, and new ones wait",
 		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }

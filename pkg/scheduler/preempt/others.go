@@ -5,31 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
-
-// EvictFrom evicts the cheapest victim that uses resource d in a queue or in any queue below it. It returns nil if there is none.
-func (c Cluster) EvictFrom(q *queue.Queue, d snapshot.Dimension) (best *Victim) {
-	for _, name := range c.Victims.byQueue.names {
-		if !c.Queues.ByName[name].IsBelow(q) {
-			continue
-		}
-		for _, v := range c.Victims.byQueue.of[name] {
-			if best != nil && v.cost.compare(best.cost) >= 0 {
-				break
-			}
-			v = c.Victims.remaining(v)
-			if v != nil && d.Of(v.Request) > 0 && !c.Victims.blocked(v.Pods) {
-				best = v
-				break
-			}
-		}
-	}
-	if best != nil {
-		c.evict(best)
-	}
-	return best
-}
 
 // EvictGang evicts all running pods of a gang that is below its minimum. It returns nil if there are none, or if PodDisruptionBudgets still
 // protect them.

@@ -42,7 +42,7 @@ func (t *Tree) WeighsPastUsage() bool { return t.kValue > 0 }
 func (t *Tree) setShares() {
 	divide(t.roots, t.total, 0)
 	for _, q := range t.All {
-		q.Reclaims, q.Keeps = q.Entitled, q.Entitled
+		q.Reclaims, q.Keeps = q.Entitled, q.Entitled.Max(snapshot.Resources(q.Quota)) // An unlimited quota is negative, and so adds nothing.
 	}
 	if len(t.pastUsage) == 0 {
 		return

@@ -76,7 +76,7 @@ type Queue struct {
 	// Entitled is what the queue can demand from its siblings. It is the larger of its quota and its fair share, but at most its limit.
 	Entitled snapshot.Resources
 	// A queue may evict work in other queues until it has Reclaims, and it loses work only while it has more than Keeps. Both are equal to
-	// Entitled unless past usage counts.
+	// Entitled unless past usage counts. A limit that is lowered below the quota does not lower Keeps, because it only blocks new work.
 	Reclaims, Keeps snapshot.Resources
 
 	pastUsage snapshot.Shares

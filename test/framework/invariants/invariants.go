@@ -283,6 +283,9 @@ func (w *objects) checkQueueUsage(p *plan.Plan) error {
 				!slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
 				continue
 			}
+			if own := p.Queue(w.queueOf(pod)); own.Name != r.Name && own.Invalid != "" {
+				continue // An invalid queue is not part of the tree.
+			}
 			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfSuspendedJob(pod) {
 				used = used.Add(w.usageOf(pod))
 			}

@@ -1,0 +1,78 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A change to a Queue blocks new work at once. It may be a mistake, however, so whatever cannot be undone has to wait: evictions, and
+// giving up nodes. These waits also hold if no manager was running at the time of the change.
+
+// refusalOfQueue returns why the queue of a gang would not admit it even if nothing else ran there. It returns nil if the queue would admit
+// the gang, or if the gang itself is the obstacle.
+func (d *decision) refusalOfQueue(g *gang.Info) *facts.Result {
+	if r := d.notAdmitted(g); r != nil {
+		switch r.Cause {
+		case facts.MissingQueue, facts.InvalidQueue, facts.ParentQueue, facts.OtherNamespace:
+			return r
+		}
+		return nil
+	}
+	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
+		return &facts.Result{Limit: limit}
+	}
+	return nil
+}
+
+// isAboveLimit reports whether the pods that run in a gang's queue, or in an ancestor, already exceed its limit for a requested resource.
+func (d *decision) isAboveLimit(g *gang.Info, request snapshot.Resources) bool {
+	for q := d.queues.ByName[g.Queue]; q != nil; q = q.Parent {
+		if q.Limit.Exceeded(q.Occupied.Sub(q.Leaving), request) != snapshot.NumDimensions {
+			return true
+		}
+	}
+	return false
+}
+
+// isHeldUpByQueue reports whether the queue of a gang is in a state in which the gang could not have started.
+func (d *decision) isHeldUpByQueue(g *gang.Info) bool {
+	return d.refusalOfQueue(g) != nil || d.isAboveLimit(g, g.Requested)
+}
+
+// keepsPurchase reports whether nodes are kept for pods of a gang that its queue or its budget does not let start at the moment. That ends
+// with the provision timeout at the latest.
+func (d *decision) keepsPurchase(g *gang.Info) bool {
+	if d.purchases[g.ID] == nil {
+		return false
+	}
+	o := d.outcome(g)
+	isRefused := func(r *facts.Result) bool { return r != nil && !r.Holds && (r.Limit != nil || r.OverBudget != nil) }
+	return d.isHeldUpByQueue(g) || isRefused(&o.Result) || isRefused(o.Next)
+}
+
+// awaitsLimitCorrection reports whether an item has to wait before it evicts, because its queue is above its limit. The item would have to
+// evict the whole excess in addition to what it needs, so a single pod could stop all work of a team for a mistyped limit.
+func (d *decision) awaitsLimitCorrection(item *queue.Item) bool {
+	g := item.Gang
+	return d.isAboveLimit(g, item.Request) && (d.purchases[g.ID] != nil || !d.hasPassed(g.WaitingSince().Add(snapshot.CorrectionTime)))
+}
+
+// sparingWarmNodes leaves out the terminations of idle nodes if a queue that keeps nodes warm has just gone missing. Warm nodes have usually
+// been idle for long, so they would be terminated at once. Without the queue, it is not known which of the idle nodes they are.
+func (d *decision) sparingWarmNodes(terminations []plan.Step) []plan.Step {
+	isRecent := func(name string) bool {
+		return !d.hasPassed(d.snapshot.MissingQueues[name].Add(snapshot.CorrectionTime))
+	}
+	if len(d.snapshot.MissingQueues) == 0 || !slices.ContainsFunc(d.snapshot.MissingWarmQueues(), isRecent) {
+		return terminations
+	}
+	return slices.DeleteFunc(terminations, func(step plan.Step) bool {
+		t, _ := step.(plan.TerminateNode)
+		return t.Cause == plan.NodeIdle
+	})
+}
