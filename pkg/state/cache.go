@@ -103,6 +103,7 @@ func (c *Cache) advance(now time.Time) {
 	c.autoscalerCache.addTo(s, c.history.autoscalerWaits)
 	purchases.addWarmPurchaseAttempts()
 	c.queueCache.addTo(s)
+	c.priorityCache.observeClasses(s)
 	c.deviceCache.addTo(s)
 	c.gpuCache.updateLeastMemory()
 	c.history.records.recheckMovingGangs(s)

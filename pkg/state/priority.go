@@ -20,6 +20,8 @@ type priorityCache struct {
 	*settings
 
 	classes map[string]*schedulingv1.PriorityClass
+	// known has the classes as of the last snapshot, including deleted ones. The saved state shares the map, so it is never modified.
+	known map[string]KnownPriorityClass
 }
 
 func newPriorityCache(t *tracker, s *settings) *priorityCache {
@@ -69,16 +71,18 @@ func (c *priorityCache) setPriority(g *snapshot.Gang, labels map[string]string, 
 	c.choosePriority(g, all, pod, defaults)
 }
 
-// choosePriority takes the first priority class that exists, as KAI Scheduler does. It tries the labels, then the spec
+// choosePriority takes the first priority class that applies, as KAI Scheduler does. It tries the labels, then the spec
 // of the pod, then the defaults for the kinds of its owners, and finally the class train.
 func (c *priorityCache) choosePriority(
 	g *snapshot.Gang, labels []map[string]string, pod *corev1.Pod, defaults []*v1alpha1.WorkloadKind,
 ) {
 	name, preemptibility := "", preemptibilityOf(labels)
-	consider := func(class string) {
-		_, builtIn := defaultPriorities[class]
-		if name == "" && (builtIn || c.classes[class] != nil) {
-			name = class
+	consider := func(candidate string) {
+		if name != "" || candidate == "" {
+			return
+		}
+		if class, applies := c.classFor(g, candidate, pod); applies {
+			name, g.Priority, g.NeverPreempts = candidate, class.valueFor(g), class.NeverPreempts
 		}
 	}
 	for _, l := range labels {
@@ -93,11 +97,6 @@ func (c *priorityCache) choosePriority(
 		preemptibility = cmp.Or(preemptibility, row.Preemptibility)
 	}
 	consider(v1alpha1.PriorityClassTrain)
-	g.Priority = defaultPriorities[name]
-	if class := c.classes[name]; class != nil {
-		g.Priority = class.Value
-		g.NeverPreempts = class.PreemptionPolicy != nil && *class.PreemptionPolicy == corev1.PreemptNever
-	}
 	g.PriorityClass, g.PodsHavePriority = name, pod != nil && pod.Spec.PriorityClassName == name
 	g.HasPreemptibility = preemptibility != ""
 	g.NonPreemptible = preemptibility == v1alpha1.NonPreemptible ||

@@ -31,6 +31,8 @@ type SavedState struct {
 	AutoscalerWaits []snapshot.AutoscalerWait `json:"autoscalerWaits,omitempty"`
 	// DefaultQueue is the queue to which this leader admitted workloads without a queue label.
 	DefaultQueue string `json:"defaultQueue,omitempty"`
+	// PriorityClasses holds the existing and the deleted classes by name.
+	PriorityClasses map[string]KnownPriorityClass `json:"priorityClasses,omitempty"`
 }
 
 // Encode returns the state as it is stored.
@@ -60,6 +62,7 @@ func (c *Cache) Restore(saved SavedState) {
 	c.changeAll(func() {
 		c.leaveStandby()
 		c.purchaseCache.recorded = slices.Clone(saved.Purchases)
+		c.priorityCache.known = saved.PriorityClasses
 		c.history.restore(saved, c.config.NodeGroups)
 	})
 }
@@ -71,6 +74,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	saved := c.history.save(now)
 	saved.Purchases = c.purchaseCache.recentPurchases(now, c.purchaseCache.readRequests(now))
 	saved.DefaultQueue = c.config.DefaultQueue
+	saved.PriorityClasses = c.priorityCache.savedClasses()
 	return saved
 }
 
@@ -78,7 +82,8 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.config.DefaultQueue == saved.DefaultQueue && c.history.isSaved(saved, now)
+	return c.config.DefaultQueue == saved.DefaultQueue && c.history.isSaved(saved, now) &&
+		maps.Equal(c.priorityCache.savedClasses(), saved.PriorityClasses)
 }
 
 func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {

@@ -75,7 +75,8 @@ const inferencePriority = 125
 // Serves reports whether the gang is a service. A service has to be running when a request arrives, however rarely that happens.
 func (g *Gang) Serves() bool {
 	kinds := []string{"RayService", "Deployment", "LeaderWorkerSet"}
-	return slices.Contains(kinds, g.Kind) || slices.Contains(kinds, g.RootOwner.Kind) || g.Priority == inferencePriority
+	return slices.Contains(kinds, g.Kind) || slices.Contains(kinds, g.RootOwner.Kind) ||
+		g.Priority == inferencePriority || g.PriorityClass == "inference"
 }
 
 // ReportAt returns when the owner of an idle workload is warned, or zero if that does not happen.
