@@ -98,6 +98,7 @@ type cluster struct {
 	world   *simulate.World
 	objects []store.Object
 	filters *filters
+	classes map[string]int // See Judge.
 	// violated receives what the checks find.
 	violated   func(p Property, rule, format string, args ...any)
 	activityOf func(name string) Activity
@@ -124,12 +125,14 @@ func (j *Judge) read() (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violated: j.violated, activityOf: j.ActivityOf}
+	c.classes = j.classes
 	c.readNodes()
 	if err := c.readGangs(j.Manifests); err != nil {
 		return nil, err
 	}
 	c.readPods()
 	for _, g := range c.gangs {
+		c.setPriority(g)
 		for _, r := range g.roles {
 			c.addAbsentPods(r)
 		}

@@ -12,6 +12,7 @@
 //   - search.go finds a placement for some pods, and filters.go runs kube-scheduler's filters for it.
 //   - limits.go and victims.go say what a gang may use, buy and evict.
 //   - budgets.go and idle.go have the rules and checks for monthly budgets and idle policies.
+//   - slips.go has those for changes to Queues and PriorityClasses.
 //   - judge.go and decision.go have the properties.
 //   - statuses.go checks the numbers in statuses, with the phrases of podphrases.go, queuephrases.go and nodephrases.go.
 //   - shortcuts.go is the one check that runs the decision itself: once more, without its caches and classes.

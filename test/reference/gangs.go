@@ -25,6 +25,7 @@ type gang struct {
 	queue       string
 	priority    int
 	preemptible bool
+	labels      map[string]string
 	// runtime is the runtime that the gang's owner has declared, or 0 if there is none.
 	runtime time.Duration
 	// cannotSuspend is true for a RayJob that KubeRay refuses to suspend, because it does not shut its cluster down in the end.

@@ -30,6 +30,8 @@ const (
 	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a monthly budget forbids.
 	OnlyIdleReclaimed Property = "only idle GPUs are reclaimed" // An idle policy never stops a gang that is working.
 
+	HarmlessSlips Property = "slips are harmless" // A change to a Queue or PriorityClass stops nothing by itself.
+
 	InvisibleShortcuts Property = "shortcuts are invisible" // Caches and classes do not change a plan.
 )
 
@@ -63,6 +65,9 @@ type Judge struct {
 	// ActivityOf returns what the named workload is really doing.
 	ActivityOf func(name string) Activity
 
+	// HasSlip is true while a Queue or PriorityClass has a mistake that is going to be corrected within a minute.
+	HasSlip bool
+
 	// Only is the name of a violation to look for, or empty to look for all of them. It speeds up the shrinking of a cluster.
 	Only string
 
@@ -74,6 +79,8 @@ type Judge struct {
 
 	filters filters
 	changes int
+	// classes has the value that each PriorityClass had when it was first seen. Later values are slips.
+	classes map[string]int
 	// prepared has the gangs for which nodes were bought or other pods were evicted.
 	prepared map[string]bool
 	// situations counts the plans by their reasons and the kinds of their steps.
@@ -141,7 +148,8 @@ func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.R
 // CheckPlan checks the evictions, purchases and binds of a plan against the state for which the plan was made. It must be called before the
 // plan is applied.
 func (j *Judge) CheckPlan(p *plan.Plan) error {
-	isJudged := false
+	j.noteClasses()
+	isJudged := j.HasSlip && len(p.Steps) > 0
 	for _, step := range p.Steps {
 		switch step := step.(type) {
 		case plan.Bind, plan.CreateCapacityRequest, plan.Suspend:
@@ -174,6 +182,9 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		d.checkNecessary(e)
 		d.checkEnough(e)
 		d.checkQuotaOfVictim(e)
+	}
+	if j.HasSlip {
+		d.checkSlip()
 	}
 	d.checkRestarts()
 	d.checkPurchases()

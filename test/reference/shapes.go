@@ -86,13 +86,9 @@ func (c *cluster) addGang(owner store.Object) *gang {
 	g := &gang{
 		kind: kind, namespace: owner.GetNamespace(), name: owner.GetName(),
 		workload: strings.ToLower(kind) + "/" + owner.GetNamespace() + "/" + owner.GetName(),
-		queue:    labels[v1alpha1.QueueLabel], priority: priorities[labels[v1alpha1.PriorityClassLabel]],
+		queue:    labels[v1alpha1.QueueLabel], labels: labels,
 	}
-	g.preemptible = g.priority < 100
 	g.runtime, _ = time.ParseDuration(owner.GetAnnotations()[v1alpha1.ExpectedRuntimeAnnotation]) // It is 0 without the annotation.
-	if explicit := labels["kai.scheduler/preemptibility"]; explicit != "" {
-		g.preemptible = explicit == "preemptible"
-	}
 	c.gangs = append(c.gangs, g)
 	c.addGangDomains(g, owner.GetAnnotations())
 	c.roleFinders[owner.GetUID()] = func(*corev1.Pod) *role { return g.roles[0] }

@@ -41,6 +41,8 @@ type scenario struct {
 	bootTimes map[string]time.Duration // how long instances need during the event pass, by node group
 	ungated   []string                 // prefixes of the names of the pods whose scheduling gates are removed
 
+	corrections map[string]func() // These take back the current slips, by object.
+
 	withheld []*corev1.Pod // the pods that their operator has not created yet
 
 	activities map[string]activity // by the name of the workload
@@ -130,6 +132,10 @@ var events = map[string]struct {
 	"suspend": {1, "raycluster/NAME", suspend(true)},
 	"resume":  {1, "raycluster/NAME", suspend(false)},
 	"limit":   {3, "QUEUE gpus|cpus N: set a limit", limit},
+	"slip":    {2, "queue/NAME|priorityclass/NAME deleted|MISTAKE: an administrator makes a mistake, see invariants.QueueSlips", slip},
+	"correct": {1, "queue/NAME|priorityclass/NAME: the administrator takes the slip back", correct},
+
+	"bound-by-other": {2, "PREFIX N: restart the manager, which finds that kube-scheduler has bound N of these running pods", boundByOther},
 
 	"resize": {2, "pod/NAME|raycluster/NAME|rayjob/NAME cpu|memory=QUANTITY...: " +
 		"resize the first container of the pod or the Ray head in place, if it runs and its node has room", resize},

@@ -23,6 +23,7 @@ func (s *scenario) nextPlan() *plan.Plan {
 		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
 	}
 	if s.judge != nil {
+		s.judge.HasSlip = len(s.corrections) > 0
 		s.failedChecks = errors.Join(s.failedChecks, s.judge.Check(p))
 	}
 	return p

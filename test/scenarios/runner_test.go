@@ -29,7 +29,7 @@ var startTime = time.Date(2026, time.January, 5, 9, 0, 0, 0, time.UTC)
 func newScenario(a *txtar.Archive) (*scenario, error) {
 	s := &scenario{
 		start: startTime, files: map[string][]byte{}, rejected: map[string]int{}, bootTimes: map[string]time.Duration{},
-		refusing: map[string]bool{}, refusedBinds: map[string]int{},
+		refusing: map[string]bool{}, refusedBinds: map[string]int{}, corrections: map[string]func(){},
 	}
 	for _, f := range a.Files {
 		if _, twice := s.files[f.Name]; twice {

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,6 +11,35 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
+
+func slip(s *scenario, args []string) (_ string, err error) {
+	switch kind, _, name := parseObject(args[0]); kind {
+	case "queue":
+		s.corrections[args[0]], err = s.world.SlipQueue(name, args[1])
+	case "priorityclass":
+		s.corrections[args[0]], err = s.world.SlipPriorityClass(name, args[1])
+	default:
+		err = fmt.Errorf("%q is neither a queue nor a priorityclass", args[0])
+	}
+	return "", err
+}
+
+func correct(s *scenario, args []string) (string, error) {
+	if s.corrections[args[0]] == nil {
+		return "", fmt.Errorf("%s has no slip", args[0])
+	}
+	s.corrections[args[0]]()
+	delete(s.corrections, args[0])
+	return "", nil
+}
+
+func boundByOther(s *scenario, args []string) (string, error) {
+	count, err := strconv.Atoi(args[1])
+	if err == nil {
+		s.world.CreditToOtherScheduler(args[0], count)
+	}
+	return "", err
+}
 
 const (
 	slipConfig = `{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration, limits: {maxSparePercent: 0},

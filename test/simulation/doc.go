@@ -15,5 +15,5 @@
 // A seed fixes the cluster and the random sources of events and faults. It does not fix the order of goroutines that
 // are ready at the same virtual time, so runs of one seed differ: keep the log of a failure, and repeat it with -count.
 //
-// Add seeds that fail to testdata/trouble-seeds or testdata/worker-seeds.
+// Add seeds that fail to testdata/slip-seeds or testdata/worker-seeds.
 package simulation

@@ -26,6 +26,12 @@ type eventSource struct {
 	sharing    *rand.Rand // sharing is also nil for the seeds in testdata/seeds.
 	trouble    *rand.Rand // trouble is also nil for the seeds in testdata/sharing-seeds.
 	repairs    []func()   // repairs undo the troubleEvents, oldest first.
+
+	slips *rand.Rand // slips is also nil for the seeds in testdata/trouble-seeds and testdata/karpenter-seeds.
+	// slipped names the object that has a mistake, and correction takes that back at correctAt.
+	slipped    string
+	correction func()
+	correctAt  time.Time
 }
 
 // eventKind is a kind of event. rate is how often it occurs in 1000 seconds.
@@ -85,6 +91,9 @@ func (h *eventSource) next() {
 	if h.trouble != nil {
 		runRandom(h, h.trouble, troubleEvents)
 	}
+	if h.slips != nil {
+		h.nextSlip()
+	}
 	if h.sharing != nil {
 		runRandom(h, h.sharing, sharingEvents)
 	}
@@ -104,6 +113,7 @@ func runRandom(h *eventSource, r *rand.Rand, of []eventKind) {
 // stop reverts what would prevent the cluster from reaching a stable state.
 func (h *eventSource) stop() {
 	w := h.w
+	h.correctSlip()
 	for len(h.repairs) > 0 {
 		h.repairOldest()
 	}
@@ -140,11 +150,7 @@ func (h *eventSource) group() *group {
 
 // randomLeafQueue returns the name of a leaf queue.
 func randomLeafQueue(r *rand.Rand, w *world) string {
-	n := len(w.queues.list())
-	if w.queues.get("/org") != nil {
-		n--
-	}
-	return fmt.Sprintf("q%d", r.IntN(n))
+	return fmt.Sprintf("q%d", r.IntN(w.leafQueues))
 }
 
 func (h *eventSource) createCluster() {
@@ -182,6 +188,10 @@ func (h *eventSource) priorityClass() string {
 		return v1alpha1.PriorityClassBuild
 	case 3:
 		return v1alpha1.PriorityClassInference
+	case 4, 5:
+		if h.slips != nil {
+			return ownClass
+		}
 	}
 	return ""
 }
@@ -386,6 +396,7 @@ func (h *eventSource) restoreNode(n *corev1.Node) {
 }
 
 func (h *eventSource) changeLimit() {
+	h.correctSlip()
 	q := h.w.queues.get("/" + randomLeafQueue(h.more, h.w))
 	to := float64(2 + h.more.IntN(9))
 	h.w.queues.edit(q, func(q *queuev2.Queue) {

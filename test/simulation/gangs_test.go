@@ -124,12 +124,12 @@ func (w *world) hasBudget(gang string) bool { return w.budgets.get("ml/"+gang) !
 
 func nonPreemptible(o metav1.Object) bool {
 	class := o.GetLabels()[v1alpha1.PriorityClassLabel]
-	return class == v1alpha1.PriorityClassBuild || class == v1alpha1.PriorityClassInference
+	return class == v1alpha1.PriorityClassBuild || class == v1alpha1.PriorityClassInference || class == ownClass
 }
 
 // rankOf returns -1 for the default priority class, and more for higher ones.
 func rankOf(o metav1.Object) int {
-	classes := []string{v1alpha1.PriorityClassBuildPreemptible, v1alpha1.PriorityClassBuild, v1alpha1.PriorityClassInference}
+	classes := []string{v1alpha1.PriorityClassBuildPreemptible, v1alpha1.PriorityClassBuild, v1alpha1.PriorityClassInference, ownClass}
 	return slices.Index(classes, o.GetLabels()[v1alpha1.PriorityClassLabel])
 }
 

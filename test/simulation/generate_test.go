@@ -117,6 +117,9 @@ func (w *world) addQueue(name, parent string, limit, quota float64) {
 	q.Name, q.Spec.ParentQueue = name, parent
 	q.Spec.Resources = &queuev2.QueueResources{GPU: gpu, CPU: free, Memory: free}
 	w.queues.put(q)
+	if name != "org" {
+		w.leafQueues++
+	}
 }
 
 // addNode adds a node outside of the node groups.

@@ -93,6 +93,7 @@ func (o objects) Patch(ctx context.Context, object client.Object, p client.Patch
 			w.logLocked("capmgr resized %s: %d to %d, without %v",
 				rc.Name, *before.Replicas, *g.Replicas, g.ScaleStrategy.WorkersToDelete)
 		}
+		w.checkStoppedBySpec(old, rc)
 		if ray.Suspended(rc) || len(rc.Spec.WorkerGroupSpecs[0].ScaleStrategy.WorkersToDelete) > 0 {
 			w.recordEviction(queueOf(rc)) // KubeRay deletes the pods.
 		}
@@ -122,6 +123,9 @@ func (s statuses) Update(ctx context.Context, object client.Object, _ ...client.
 		switch o := object.(type) {
 		case *queuev2.Queue:
 			old := w.queues.get(key(o))
+			if old == nil {
+				return notFound(o.Name)
+			}
 			if old.ResourceVersion != o.ResourceVersion {
 				return apierrors.NewConflict(anything, o.Name, nil)
 			}

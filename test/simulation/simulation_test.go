@@ -33,6 +33,8 @@ var (
 	karpenterSeeds string
 	//go:embed testdata/basic-seeds
 	basicSeeds string
+	//go:embed testdata/slip-seeds
+	slipSeeds string
 
 	runs     = flag.Int("simulation.runs", 5, "number of seeds, besides those that failed before")
 	from     = flag.Uint64("simulation.from", 1, "first seed")
@@ -54,16 +56,19 @@ func TestMain(m *testing.M) {
 // TestSimulation runs the seeds that failed before, and a number of others.
 func TestSimulation(t *testing.T) {
 	makeCheckers(t)
-	seeds := seedsIn(t, "trouble-seeds", troubleSeeds)
+	seeds := seedsIn(t, "slip-seeds", slipSeeds)
 	for k := range *runs {
 		seeds = append(seeds, *from+uint64(k)) //nolint:gosec // not negative
 	}
 	for _, seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runSeed(t, seed, allEvents) })
-	}
-	seeds = append(seedsIn(t, "karpenter-seeds", karpenterSeeds), seeds[len(seeds)-*runs:]...)
-	for _, seed := range seeds {
 		t.Run(fmt.Sprintf("karpenter-%d", seed), func(t *testing.T) { runSeed(t, seed, withKarpenter) })
+	}
+	for _, seed := range seedsIn(t, "trouble-seeds", troubleSeeds) {
+		t.Run(fmt.Sprintf("without-slips-%d", seed), func(t *testing.T) { runSeed(t, seed, withoutSlips) })
+	}
+	for _, seed := range seedsIn(t, "karpenter-seeds", karpenterSeeds) {
+		t.Run(fmt.Sprintf("karpenter-without-slips-%d", seed), func(t *testing.T) { runSeed(t, seed, karpenterWithoutSlips) })
 	}
 	for _, seed := range seedsIn(t, "sharing-seeds", sharingSeeds) {
 		t.Run(fmt.Sprintf("without-trouble-%d", seed), func(t *testing.T) { runSeed(t, seed, withoutTrouble) })
@@ -101,11 +106,13 @@ func seedsIn(t *testing.T, file, text string) (seeds []uint64) {
 type eventSet int
 
 const (
-	withKarpenter  eventSet = iota // for testdata/karpenter-seeds: all events, and the provider karpenter
-	allEvents                      // for testdata/trouble-seeds, and those that have not failed
-	withoutTrouble                 // for testdata/sharing-seeds
-	withoutSharing                 // for testdata/seeds
-	onlyBasic                      // for testdata/basic-seeds
+	withKarpenter         eventSet = iota // all events, and the provider karpenter
+	allEvents                             // for testdata/slip-seeds, and those that have not failed
+	karpenterWithoutSlips                 // for testdata/karpenter-seeds
+	withoutSlips                          // for testdata/trouble-seeds
+	withoutTrouble                        // for testdata/sharing-seeds
+	withoutSharing                        // for testdata/seeds
+	onlyBasic                             // for testdata/basic-seeds
 )
 
 // runSeed runs the simulation of one seed, and reports violated invariants.
@@ -119,10 +126,14 @@ func runSeed(t *testing.T, seed uint64, events eventSet) {
 		if events != onlyBasic {
 			h.latest = newRand(seed, 4)
 		}
-		if events == withKarpenter {
+		if events == withKarpenter || events == karpenterWithoutSlips {
 			w.useKarpenter()
 		}
 		if events <= allEvents {
+			h.slips = newRand(seed, 7)
+			w.putOwnClass(ownPriority)
+		}
+		if events <= withoutSlips {
 			h.trouble = newRand(seed, 6)
 			w.labelLate(time.Duration(1+h.trouble.IntN(45)) * time.Second)
 		}
@@ -133,7 +144,7 @@ func runSeed(t *testing.T, seed uint64, events eventSet) {
 		s.run(t)
 	})
 	if len(s.w.violations) > 0 {
-		t.Errorf("seed %d (add it to testdata/trouble-seeds or karpenter-seeds):\n%s\nlog:\n%s",
+		t.Errorf("seed %d (add it to testdata/slip-seeds):\n%s\nlog:\n%s",
 			seed, strings.Join(s.w.violations, "\n"), s.w.logText())
 	}
 }

@@ -105,8 +105,12 @@ func (w *world) discoverFeatures(g *group, i *instance) {
 
 func (h *eventSource) mistypeParent() {
 	w, name := h.w, randomLeafQueue(h.trouble, h.w)
+	if h.slipped == name {
+		return
+	}
 	parent := w.queues.get("/" + name).Spec.ParentQueue
 	set := func(to string) {
+		h.correctSlip()
 		w.queues.edit(w.queues.get("/"+name), func(q *queuev2.Queue) { q.Spec.ParentQueue = to })
 		w.limitsChanged[name], w.limitsChanged[parent] = time.Now(), time.Now()
 		w.parentChanged = time.Now()
@@ -139,7 +143,6 @@ func (h *eventSource) protectRunning() {
 type gains struct {
 	worked     map[types.UID]bool // gangs that were complete since they last had no pod
 	lastWaited map[types.UID]time.Time
-	overLimit  map[string]time.Time // overLimit has when each queue was last over its limit.
 }
 
 func (w *world) observeGains() {
@@ -148,18 +151,6 @@ func (w *world) observeGains() {
 		if !g.suspended && g.boundPods < g.desiredPods && (g.boundPods > 0 || w.mayEverStart(g)) {
 			w.gains.lastWaited[g.uid] = time.Now()
 		}
-	}
-	if w.overLimitAt != w.changes {
-		w.overLimitAt, w.queuesOverLimit = w.changes, nil
-		for _, q := range w.queues.list() {
-			limit := q.Spec.Resources.GPU.Limit
-			if !w.limitsChanged[q.Name].IsZero() && float64(w.use(q.Name, "", false)) > limit*1000 {
-				w.queuesOverLimit = append(w.queuesOverLimit, q.Name)
-			}
-		}
-	}
-	for _, name := range w.queuesOverLimit {
-		w.gains.overLimit[name] = time.Now()
 	}
 }
 
@@ -175,8 +166,7 @@ func (w *world) mayEverStart(g *gang) bool {
 	})
 }
 
-// checkGain checks that a gang that could keep running loses a pod only to enforce a limit, or while another gang that
-// can start is waiting.
+// checkGain checks that a gang that could keep running loses a pod only while another gang that can start is waiting.
 func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	const lag = 3 * time.Minute // from a watch event to the last attempt of an eviction
 	unheld := slices.ContainsFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","),
@@ -186,11 +176,6 @@ func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	}
 	if w.hasWaitedSince(time.Now().Add(-lag), g.uid) {
 		return
-	}
-	for _, q := range w.queueAndAncestors(g.queue) {
-		if time.Since(w.gains.overLimit[q]) < lag {
-			return
-		}
 	}
 	w.violation("evicted %s of %s, although no other gang waits that can start", p.Name, g.name)
 }

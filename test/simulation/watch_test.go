@@ -9,6 +9,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	"k8s.io/client-go/tools/cache"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -56,6 +57,7 @@ type notifier struct {
 	seen   uint64 // changes of the world
 
 	queues   map[string]*queuev2.Queue
+	classes  map[string]*schedulingv1.PriorityClass
 	clusters map[string]*rayv1.RayCluster
 	requests map[string]*v1alpha1.CapacityRequest
 	nodes    map[string]*corev1.Node
@@ -67,7 +69,7 @@ func newView(m *state.Cache) *notifier {
 	return &notifier{m: m, queues: map[string]*queuev2.Queue{}, clusters: map[string]*rayv1.RayCluster{},
 		requests: map[string]*v1alpha1.CapacityRequest{},
 		nodes:    map[string]*corev1.Node{}, pods: map[string]*corev1.Pod{},
-		budgets: map[string]*policyv1.PodDisruptionBudget{}}
+		budgets: map[string]*policyv1.PodDisruptionBudget{}, classes: map[string]*schedulingv1.PriorityClass{}}
 }
 
 // update delivers all changes since the last call.
@@ -76,6 +78,7 @@ func (v *notifier) update(w *world) {
 		return
 	}
 	notify(w.queues, v.queues, v.m.Queues(), !v.synced)
+	notify(w.classes, v.classes, v.m.PriorityClasses(), !v.synced)
 	notify(w.clusters, v.clusters, v.m.RayClusters(), !v.synced)
 	notify(w.requests, v.requests, v.m.CapacityRequests(), !v.synced)
 	notify(w.nodes, v.nodes, v.m.Nodes(), !v.synced)

@@ -11,6 +11,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -35,6 +36,8 @@ type world struct {
 	pods           *store[*corev1.Pod]
 	nodes          *store[*corev1.Node]
 	queues         *store[*queuev2.Queue]
+	leafQueues     int // This includes a queue that is deleted for a moment.
+	classes        *store[*schedulingv1.PriorityClass]
 	clusters       *store[*rayv1.RayCluster]
 	operator       fakekuberay.Operator
 	requests       *store[*v1alpha1.CapacityRequest]
@@ -96,8 +99,7 @@ type world struct {
 
 	// Values that depend only on objects are recomputed when the objects change. These fields hold the value of changes
 	// at the last computation.
-	reconciledAt, occupiedAt, overLimitAt uint64
-	queuesOverLimit                       []string
+	reconciledAt, occupiedAt uint64
 }
 
 func emptyWorld(d *faultSource) *world {
@@ -114,7 +116,8 @@ func emptyWorld(d *faultSource) *world {
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
 	w.budgets = newStore[*policyv1.PodDisruptionBudget](w, "budget")
 	w.hanging = map[types.UID]bool{}
-	w.gains = gains{map[types.UID]bool{}, map[types.UID]time.Time{}, map[string]time.Time{}}
+	w.gains = gains{map[types.UID]bool{}, map[types.UID]time.Time{}}
+	w.classes = newStore[*schedulingv1.PriorityClass](w, "class")
 	w.clusters, w.requests =
 		newStore[*rayv1.RayCluster](w, "raycluster"), newStore[*v1alpha1.CapacityRequest](w, "request")
 	return w

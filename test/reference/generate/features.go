@@ -73,6 +73,10 @@ var features = []feature{
 	onWorkload("lost-gpu-holders", lostGPUHolders, allKinds...),
 	onCluster("pods-one-by-one", podsOneByOne),
 	onCluster("restart", restart),
+
+	// Mistakes of an administrator.
+	onCluster("queue-slip", queueSlip),
+	onWorkload("priority-class-slip", priorityClassSlip, allKinds...),
 }
 
 var (

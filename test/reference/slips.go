@@ -1,0 +1,97 @@
+package reference
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	schedulingv1 "k8s.io/api/scheduling/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+)
+
+func (j *Judge) noteClasses() {
+	if j.classes == nil {
+		j.classes = map[string]int{}
+	}
+	for _, class := range store.List[*schedulingv1.PriorityClass](j.World.Objects) {
+		if _, isKnown := j.classes[class.Name]; !isKnown {
+			j.classes[class.Name] = int(class.Value)
+		}
+	}
+}
+
+// setPriority gives a gang the value of its class. A slip in the class counts only for a gang that does not run, and only if the class exists.
+func (c *cluster) setPriority(g *gang) {
+	name := g.labels[v1alpha1.PriorityClassLabel]
+	g.priority = priorities[name]
+	if value, isKnown := c.classes[name]; isKnown {
+		g.priority = value
+	}
+	if class := store.Get[*schedulingv1.PriorityClass](c.world.Objects, "", name); class != nil && len(g.running()) == 0 {
+		g.priority = int(class.Value)
+	}
+	g.preemptible = g.priority < 100
+	if explicit := g.labels[v1alpha1.PreemptibilityLabel]; explicit != "" {
+		g.preemptible = explicit == "preemptible"
+	}
+}
+
+// checkSlip checks a plan that was made during a slip. Work may be stopped only for a reason of its own or for a gang that has the right to
+// its place, and nodes that are booting stay with their gang.
+func (d *decision) checkSlip() {
+	for _, step := range d.plan.Steps {
+		if d.stopsForNobody(step) {
+			d.violated(HarmlessSlips, "work is stopped for nobody", "%s", step)
+		}
+		if s, is := step.(plan.UpdateCapacityRequest); is && d.givesUpBootingNodes(s) {
+			d.violated(HarmlessSlips, "a purchase is lost", "%s", step)
+		}
+	}
+	for _, e := range d.evictions {
+		isOutranked := e.relocates || e.gang.queue != e.beneficiary.queue || e.gang.priority < e.beneficiary.priority || len(e.gang.missing()) > 0
+		isMovedByResize := len(e.pods) < len(e.gang.running()) && e.gang.priority == e.beneficiary.priority
+		if !d.isReclaimable(e.gang) && (!e.gang.preemptible || !isOutranked && !isMovedByResize) {
+			d.violated(HarmlessSlips, "a gang loses its priority", "%s is evicted for %s", e.gang, e.beneficiary)
+		}
+	}
+}
+
+// stopsForNobody reports whether a step takes running pods from a gang that could go on working, without giving their place to another.
+func (d *decision) stopsForNobody(step plan.Step) bool {
+	var g *gang
+	switch s := step.(type) {
+	case plan.Evict:
+		if s.Beneficiary.Name == "" && !s.Relocates {
+			g = d.gang(s.Gang)
+		}
+	case plan.ResizeWorkerGroup:
+		isBound := func(w plan.RemovedWorker) bool { return w.Bound }
+		if len(s.Beneficiaries) == 0 && s.To < s.DesiredReplicas && slices.ContainsFunc(s.RemovedWorkers, isBound) {
+			g = d.gang(s.Gang)
+		}
+	}
+	hasToLeave := func(p *pod) bool {
+		n := d.world.Decided().Node(p.node.name())
+		return p.lostHolder || !p.node.usable || n.Interruption != "" || !n.DrainAt.IsZero()
+	}
+	return g != nil && len(g.missing()) == 0 && !d.isReclaimable(g) && !slices.ContainsFunc(g.running(), hasToLeave)
+}
+
+// givesUpBootingNodes reports whether a step releases a recent request of a gang that still waits for its nodes.
+func (d *decision) givesUpBootingNodes(s plan.UpdateCapacityRequest) bool {
+	const recent = 10 * time.Minute
+	seen := d.world.Decided()
+	boots := func(n *node) bool { return n.booting && strings.HasSuffix(n.instance.CapacityRequest, "/"+s.Request) }
+	return s.State == plan.RequestReleased && slices.ContainsFunc(d.nodes, boots) &&
+		slices.ContainsFunc(seen.CapacityRequests, func(r *snapshot.CapacityRequest) bool {
+			if r.Request != s.Request || seen.Gang(r.Gang) == nil || seen.Now.Sub(r.Created) > recent {
+				return false
+			}
+			g := d.gang(seen.Gang(r.Gang).Ref())
+			return g != nil && len(g.missing()) > 0 && slices.ContainsFunc(g.roles, func(r *role) bool { return len(r.pending) > 0 })
+		})
+}
