@@ -258,6 +258,11 @@ func (c *cluster) readPods() {
 			continue
 		}
 		p.role, p.node = c.roleOf(object), c.node(object.Spec.NodeName)
+		if p.role != nil && isOfOtherScheduler(p) && p.role.gang.kind == "Job" {
+			// Only Ray gangs adopt such a pod. In a Job, it is one pod less for capmgr to schedule.
+			p.role.minimum, p.role.desired = max(0, p.role.minimum-1), p.role.desired-1
+			p.role = nil
+		}
 		if p.role != nil {
 			p.segment = p.role.segmentOf(object)
 		} else if p.node != nil && object.Labels[v1alpha1.QueueLabel] != "" {
@@ -273,6 +278,10 @@ func (c *cluster) readPods() {
 			p.role.pending = append(p.role.pending, p)
 		}
 	}
+}
+
+func isOfOtherScheduler(p *pod) bool {
+	return p.object.Spec.SchedulerName == corev1.DefaultSchedulerName
 }
 
 // isHeld reports whether a shared GPU has a holder that is not terminating.

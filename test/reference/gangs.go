@@ -188,3 +188,6 @@ func (c *cluster) pendingPod(uid string) *pod {
 	}
 	return nil
 }
+
+// isAdopted reports whether another scheduler has bound running pods of the gang. capmgr need not restart such a gang.
+func (g *gang) isAdopted() bool { return slices.ContainsFunc(g.running(), isOfOtherScheduler) }

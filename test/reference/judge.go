@@ -244,7 +244,7 @@ func (c *cluster) checkStarts(g *gang) {
 	if !ok && sum(q.pods).gpu > 0 {
 		w, ok = c.withIdleVictims(g, q)
 	}
-	if !ok && len(g.running()) > 0 {
+	if !ok && len(g.running()) > 0 && !g.isAdopted() {
 		rule = "a gang could restart elsewhere"
 		w, ok = c.withEvictions(question{pods: g.minimum(), staying: without(c.running, g.running()), buyer: c.asBuyer(g)}, [][]victim{nil})
 	}
@@ -303,13 +303,13 @@ func (j *Judge) CheckEnd() error {
 	// A gang that has lost nodes may no longer fit alone. It never ends, and capmgr stops it only for gangs that need at least as much.
 	staying := slices.Clone(foreign)
 	for _, g := range c.gangs {
-		if _, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: c.asBuyer(g)}); !ok {
+		if _, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: c.asBuyer(g)}); !ok || g.isAdopted() {
 			staying = append(staying, g.running()...)
 		}
 	}
 	var stuck []string
 	for _, g := range c.gangs {
-		if p, ok := c.place(question{pods: g.minimum(), staying: staying, buyer: c.asBuyer(g)}); ok && !c.mayWaitForBudget(g) {
+		if p, ok := c.place(question{pods: g.minimum(), staying: staying, buyer: c.asBuyer(g)}); ok && !c.mayWaitForBudget(g) && !g.isAdopted() {
 			stuck = append(stuck, fmt.Sprintf("%s (%s)", g, p))
 		}
 	}

@@ -241,7 +241,7 @@ func (w *world) findOccupiedNodes() {
 	}
 	w.occupiedAt, w.occupied = w.changes, map[string]bool{}
 	for _, p := range w.pods.list() {
-		if !terminated(p) && !foreign(p) && !isHolder(p) { // pods of other schedulers may be short-lived
+		if !terminated(p) && (!foreign(p) || gangNameOf(p) != "") && !isHolder(p) { // pods of other schedulers may be short-lived
 			w.occupied[p.Spec.NodeName] = true
 		}
 	}

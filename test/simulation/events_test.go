@@ -126,7 +126,7 @@ func (h *eventSource) stop() {
 	}
 	w.gatesPods = false
 	for _, p := range w.pods.list() {
-		if foreign(p) {
+		if foreign(p) && gangNameOf(p) == "" {
 			w.deletePod(p)
 		} else {
 			w.removeGate(p)

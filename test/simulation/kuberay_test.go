@@ -85,5 +85,8 @@ func (w *world) makePod(rc *rayv1.RayCluster, group string, template corev1.PodT
 	if class := rc.Labels[v1alpha1.PriorityClassLabel]; class != "" {
 		p.Labels[v1alpha1.PriorityClassLabel] = class
 	}
+	if w.webhookStopped {
+		w.bindAsOtherScheduler(rc, p)
+	}
 	w.pods.put(p)
 }

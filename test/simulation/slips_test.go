@@ -17,6 +17,7 @@ var slipEvents = []eventKind{
 	{5, (*eventSource).mistypeQueue},
 	{2, (*eventSource).deleteQueue},
 	{3, (*eventSource).replaceClass},
+	{6, (*eventSource).stopWebhook},
 }
 
 // ownClass is a PriorityClass for which capmgr has no built-in value.

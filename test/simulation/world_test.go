@@ -54,6 +54,7 @@ type world struct {
 	bindsForbidden map[string]bool // gangs for which an admission policy rejects binds, by name
 	deletedByHand  map[string]bool // groups of shared GPUs whose holder was deleted by hand
 	watchFrozen    bool            // no watch events are delivered
+	webhookStopped bool            // new Ray pods may go to kube-scheduler
 	gatesPods      bool            // new pods get a scheduling gate
 
 	hanging       map[types.UID]bool // pods that do not terminate

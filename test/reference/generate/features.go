@@ -41,6 +41,7 @@ var features = []feature{
 	onWorkload("resize-in-place", resizeInPlace, pod, rayCluster),
 	onWorkload("declared-runtime", declaredRuntime, allKinds...),
 	onWorkload("checkpoints", checkpoints, allKinds...),
+	onWorkload("other-scheduler", otherScheduler, rayCluster, job),
 	onWorkload("early-end", earlyEnd, gangKinds...), // An evicted Pod would be gone before its end.
 
 	// Queues.

@@ -165,3 +165,9 @@ func earlyEnd(s *scene, g *gang, d dice) bool {
 	s.at(g.nextEvent(d), "complete %s", g.ref())
 	return true
 }
+
+// otherScheduler lets kube-scheduler have bound the first pods of a workload, or all of them.
+func otherScheduler(s *scene, g *gang, d dice) bool {
+	s.at(g.arrival+drawDelay(d), "bound-by-other %s %d", g.name, oneOf(d, 1, 2, 100))
+	return true
+}
