@@ -12,7 +12,7 @@ import (
 // for. An error fails the scenario at the current event. Scenarios run in parallel, so a check must not keep state.
 //
 // These checks are for what a plan says. What must hold after its steps were applied is in test/framework/invariants.
-var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{tenancy.Check}
+var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{tenancy.Check, checkUnschedulable}
 
 // nextPlan makes a decision, and records and checks its plan. All events decide through this method.
 func (s *scenario) nextPlan() *plan.Plan {
