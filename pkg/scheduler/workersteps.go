@@ -221,6 +221,9 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			d.coming = append(d.coming, item)
 		}
 		grant.Replicas++
+		if n == maxPossibleReplicas-1 && result.AwaitsAutoscaler() { // No limit is in sight, so the user's value can stay as it is.
+			grant.Replicas = grp.Workers.UserMaxReplicas
+		}
 	}
 }
 
