@@ -50,13 +50,13 @@ func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool 
 	return result.Holds
 }
 
-// buyAhead buys nodes for an elastic unit of a gang that is still waiting for nodes. It buys nothing if a purchase for the gang has already
-// failed, because the minimum may then never start.
+// buyAhead buys nodes for an elastic unit of a gang that is still waiting for nodes. It buys nothing if a purchase or the autoscaler has
+// already failed the gang, because the minimum may then never start.
 func (d *decision) buyAhead(item *queue.Item) facts.Result {
 	if d.market == nil { // The autoscaler has to know about the units that fit as well.
 		return d.awaitAnyNode(item)
 	}
-	if d.hasFailedPurchase(item.Gang, d.now) {
+	if d.hasFailedPurchase(item.Gang, d.now) || d.autoscalerWaits.Of(item.Gang, nil).Timeouts > 0 {
 		return facts.Result{}
 	}
 	return d.buy(item)

@@ -36,7 +36,9 @@ func (d *decision) awaitAutoscaler(item *queue.Item) facts.Result {
 		return facts.Result{}
 	case !slices.ContainsFunc(unplaced, func(p *snapshot.Pod) bool { return !p.Expected }):
 		return result // The autoscaler cannot see these pods, and they are not created until the others run.
-	case result.Victims != nil: // The victims keep working until the nodes have come. A later decision finds them again.
+	case result.Victims != nil, wait.Timeouts > 0:
+		// Victims keep working until the autoscaler's nodes have come. After a timeout, nothing is bought before then either, or GPUs would
+		// be paid for in vain again and again.
 		d.journal.Rollback(checkpoint)
 		result, unplaced = facts.Result{}, d.placeOnUsable(item, theirs)
 	}
@@ -148,10 +150,8 @@ func (d *decision) startOnPurchase(item *queue.Item) (result facts.Result, await
 const autoscalerLead = 15 * time.Second
 
 // autoscalerGoesFirst reports whether the purchase for a gang has to wait, because its minimum also needs a node from the autoscaler.
-//
-// After a timeout, that node may never come, and the GPUs would be paid for in vain again and again. Otherwise, the autoscaler only gets a
-// lead if the pod could run on the new GPU nodes. Karpenter does not know about the workers that will fill them, so it would add no node
-// once it has seen them.
+// The autoscaler gets a lead if its pod could run on the new GPU nodes. Karpenter does not know about the workers that will fill them, so it
+// would add no node once it has seen them.
 func (d *decision) autoscalerGoesFirst(o *facts.Outcome) bool {
 	if !o.Result.AwaitsAutoscaler() {
 		return false
@@ -161,7 +161,7 @@ func (d *decision) autoscalerGoesFirst(o *facts.Outcome) bool {
 	misleads := slices.ContainsFunc(orders, func(order scaling.Order) bool {
 		return slices.ContainsFunc(a.Unplaced, func(p *snapshot.Pod) bool { return d.nodes.Suits(p, order.Template) })
 	})
-	return a.Timeouts > 0 || (misleads && !d.hasPassed(a.Since.Add(autoscalerLead)))
+	return misleads && !d.hasPassed(a.Since.Add(autoscalerLead))
 }
 
 // autoscalerTimeout returns the wait of an item that is pausing after a timeout, or nil if it is not.

@@ -23,10 +23,7 @@ func (x *Explainer) autoscalerText(r *facts.Result) message.Text {
 	if len(a.Unplaced) == 1 {
 		text = message.Format("%s is expected to add a node for %s", name, pods)
 	}
-	switch {
-	case r.Purchase != nil && a.Timeouts > 0:
-		return text.Then("capmgr buys the nodes for its other pods after that")
-	case r.Purchase != nil || r.Progress != nil:
+	if r.Purchase != nil || r.Progress != nil {
 		return text.Then("capmgr buys the nodes for its other pods")
 	}
 	return text
