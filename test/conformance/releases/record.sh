@@ -15,4 +15,6 @@ done
 cp deploy/chart/values.yaml docs/simulate/cluster.json "test/conformance/releases/$last/state.yaml" "$dir"
 go test -count=1 ./test/conformance/releases -run 'TestNames|TestGoAPI' -record "$version"
 go test -count=1 ./pkg/cli/admin -run TestReleasedFlags -record "$version"
-echo "Add what $version writes into a cluster, and $last did not, to $dir/state.yaml"
+make tools build fakeaws
+go test -count=1 ./test/e2e -run TestRecordRelease -record "$version"
+echo "If $version stores something that $last did not and that is missing in $dir/written.yaml, add it to $dir/state.yaml"

@@ -1,7 +1,6 @@
 package releases
 
 import (
-	"encoding/json"
 	"errors"
 	"os"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -220,12 +218,7 @@ func TestSavedStateLosesNothing(t *testing.T) {
 		check(t, err)
 		text, err := saved.Encode()
 		check(t, err)
-		var want, got any
-		check(t, json.Unmarshal([]byte(stored.Data["state.json"]), &want))
-		check(t, json.Unmarshal([]byte(text), &got))
-		if !equality.Semantic.DeepDerivative(want, got) { // DeepDerivative allows additional fields.
-			t.Errorf("(-stored +written again):\n%s", cmp.Diff(want, got))
-		}
+		checkNothingIsLost(t, stored.Data["state.json"], text)
 	})
 }
 
