@@ -52,7 +52,7 @@ func (r replica) addScheduler(cluster *clusterState, recorder *ledger.Recorder, 
 	pages.JobsWithoutPods = cluster.cache.JobsWithoutPods
 	pages.showScheduling(scheduling, certificate)
 	return errors.Join(r.mgr.Add(everyReplica(cluster.observer.Run)), r.mgr.Add(scheduling), r.mgr.Add(estimator),
-		r.addAutoscalerFinder(cluster), r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy))
+		r.addAutoscalerFinder(cluster), r.mgr.Add(r.watchAbandoned(cluster, pages)), r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy))
 }
 
 // addExecutor returns the executor. It adds the polling of Ray heads and the receiver of interruption notices, if these

@@ -118,6 +118,7 @@ func TestPlanAndExplain(t *testing.T) {
 			t.Errorf("capmgr %v: the error has several lines:\n%s", args, errOut)
 		}
 	}
+	s.checkAbandonedInstances(t, manager, "commands")
 }
 
 // steps returns the part of a printed plan before the statuses, whose times change.

@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
@@ -78,6 +79,7 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 			return leader(ctx, c, config.LeaderElection, time.Now())
 		},
 		InspectGroups: groupInspector(config),
+		FindAbandoned: func(ctx context.Context) ([]cloud.AbandonedGroup, error) { return findAbandoned(ctx, c, config) },
 		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
 			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.AWSAccessPath, &access)
 			return access, err

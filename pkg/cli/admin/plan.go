@@ -74,6 +74,7 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 	if err != nil {
 		return err
 	}
+	o.warnOfAbandoned(ctx, terminal.Stderr, s, loaded)
 	w, err := s.NewWorld(loaded, nil)
 	if err != nil {
 		return err
@@ -119,6 +120,7 @@ func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloa
 	if err != nil {
 		return err
 	}
+	o.warnOfAbandoned(ctx, terminal.Stderr, s, loaded)
 	terminal.SetProgress("Simulating...")
 	limited, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -57,11 +58,12 @@ func printRemaining(ctx context.Context, out io.Writer, c client.Client, config 
 	var steps cleanup
 	defer steps.print(out) // The steps that were found before an error are still useful.
 	groups, err := autoScalingGroups(ctx, config)
-	if err != nil {
+	abandoned, findErr := findAbandoned(ctx, c, config)
+	if err = cmp.Or(err, findErr); err != nil {
 		steps.require("Look for remaining instances yourself, because they could not be listed ("+err.Error()+")",
 			"aws autoscaling describe-auto-scaling-instances")
 	}
-	if err := steps.addInstances(ctx, c, groups); err != nil {
+	if err := steps.addInstances(ctx, c, groups, abandoned); err != nil {
 		return err
 	}
 	if err := steps.addLeftovers(ctx, c, config); err != nil {
@@ -91,41 +93,63 @@ func autoScalingGroups(ctx context.Context, config *v1alpha1.Config) ([]cloud.No
 	return provider.Observe(ctx, groups)
 }
 
-func (c *cleanup) addInstances(ctx context.Context, cluster client.Client, groups []cloud.NodeGroup) error {
-	if len(groups) == 0 {
+// These commands terminate the instance whose ID follows them.
+const (
+	terminateInGroup  = "aws autoscaling terminate-instance-in-auto-scaling-group --should-decrement-desired-capacity --instance-id"
+	terminateDetached = "aws ec2 terminate-instances --instance-ids"
+)
+
+func (c *cleanup) addInstances(ctx context.Context, cluster client.Client, groups []cloud.NodeGroup, abandoned []cloud.AbandonedGroup) error {
+	if len(groups) == 0 && len(abandoned) == 0 {
 		return nil
 	}
 	isBusy, err := busyInstances(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	terminate := func(ids []string) string {
-		slices.Sort(ids)
-		return "for i in " + strings.Join(ids, " ") + "; do aws autoscaling terminate-instance-in-auto-scaling-group " +
-			"--should-decrement-desired-capacity --instance-id $i; done"
-	}
 	for _, g := range groups {
-		var idle, busy []string
+		var ids []string
 		for _, i := range g.Instances {
-			switch {
-			case i.Terminating:
-			case isBusy[i.ID]:
-				busy = append(busy, i.ID)
-			default:
-				idle = append(idle, i.ID)
+			if !i.Terminating {
+				ids = append(ids, i.ID)
 			}
 		}
-		if len(idle) > 0 {
-			c.require(fmt.Sprintf("Terminate %s of node group %s on which no workload runs at the moment",
-				plan.Count(len(idle), "instance"), g.Name), terminate(idle))
-		}
-		if len(busy) > 0 {
-			c.offer(fmt.Sprintf("Terminate %s of node group %s with running workloads. This stops those workloads.\n"+
-				"  capmgr no longer terminates instances, so you pay for them until you do",
-				plan.Count(len(busy), "instance"), g.Name), terminate(busy))
+		c.addTerminations("of node group "+g.Name, ids, isBusy)
+	}
+	for _, g := range abandoned {
+		switch {
+		case g.NodePool != "": // The release names these nodes, and hands them over to Karpenter.
+		case g.AutoScalingGroup != "":
+			c.addTerminations(g.Origin()+" (no longer in the configuration)", g.Instances, isBusy)
+		default: // Somebody has detached these instances, perhaps to use them for something else.
+			c.offer("Terminate "+g.String(), forEachInstance(g.Instances, terminateDetached))
 		}
 	}
 	return nil
+}
+
+func (c *cleanup) addTerminations(origin string, ids []string, isBusy map[string]bool) {
+	var idle, busy []string
+	for _, id := range slices.Sorted(slices.Values(ids)) {
+		if isBusy[id] {
+			busy = append(busy, id)
+		} else {
+			idle = append(idle, id)
+		}
+	}
+	if len(idle) > 0 {
+		c.require(fmt.Sprintf("Terminate %s %s on which no workload runs at the moment",
+			plan.Count(len(idle), "instance"), origin), forEachInstance(idle, terminateInGroup))
+	}
+	if len(busy) > 0 {
+		c.offer(fmt.Sprintf("Terminate %s %s with running workloads. This stops those workloads.\n"+
+			"  capmgr no longer terminates instances, so you pay for them until you do",
+			plan.Count(len(busy), "instance"), origin), forEachInstance(busy, terminateInGroup))
+	}
+}
+
+func forEachInstance(ids []string, command string) string {
+	return "for i in " + strings.Join(ids, " ") + "; do " + command + " $i; done"
 }
 
 // busyInstances returns the IDs of the instances that have an unfinished pod, apart from DaemonSet pods and mirror pods.

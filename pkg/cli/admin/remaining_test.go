@@ -70,7 +70,7 @@ func TestInstancesWithWorkloadsAreOptional(t *testing.T) {
 		objects, group.Instances = append(objects, pod, node), append(group.Instances, cloud.Instance{ID: "i-" + name})
 	}
 	var steps cleanup
-	if err := steps.addInstances(t.Context(), clusterWith(t, objects...), []cloud.NodeGroup{group}); err != nil {
+	if err := steps.addInstances(t.Context(), clusterWith(t, objects...), []cloud.NodeGroup{group}, nil); err != nil {
 		t.Fatal(err)
 	}
 	out := &strings.Builder{}

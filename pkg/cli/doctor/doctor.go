@@ -32,6 +32,8 @@ type Doctor struct {
 	Karpenter cloud.Provider
 	// FindQueue looks up the queue for interruption notices. It is nil if no such queue is configured.
 	FindQueue func(context.Context) error
+	// FindAbandoned returns the instances that capmgr launched and no longer manages. If it is nil, they are not checked.
+	FindAbandoned func(context.Context) ([]cloud.AbandonedGroup, error)
 	// AskManager returns the result of CheckAccess in the running manager.
 	AskManager func(context.Context) (Access, error)
 	// Leader returns the identity of the running leader, or "" if there is none.
@@ -130,6 +132,9 @@ func (d *Doctor) checks() []check {
 	}
 	if len(d.groupsOf(v1alpha1.ProviderAWS)) < len(d.Config.NodeGroups) {
 		checks = append(checks, check{"prices", (*Doctor).checkPrices})
+	}
+	if d.FindAbandoned != nil {
+		checks = append(checks, check{"launched instances", (*Doctor).checkAbandoned})
 	}
 	return checks
 }

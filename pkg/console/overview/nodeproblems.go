@@ -35,6 +35,18 @@ func (f *finder) findUnreadableGroups() {
 	}
 }
 
+// findAbandonedInstances reports instances that are paid for although no node group has them.
+func (f *finder) findAbandonedInstances() {
+	for _, g := range f.Abandoned {
+		f.add("abandoned/"+g.Origin(), finding{
+			Class:  Wastes,
+			Cause:  message.Format("capmgr no longer manages %s that it launched", plan.Count(len(g.Instances), "instance")),
+			Effect: forOperators("It does not terminate %s", g.String()),
+			Help:   forOperators("%s", g.Remedy()),
+		})
+	}
+}
+
 // nodeSet is a set of nodes that have the same problem.
 type nodeSet struct {
 	nodes  []*snapshot.Node

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -33,6 +34,8 @@ type Input struct {
 	WebhookError string
 	// DamagedLedger has the names of the ledger's ConfigMaps that contain damaged data.
 	DamagedLedger []string
+	// Abandoned has the instances that capmgr launched and no longer manages.
+	Abandoned []cloud.AbandonedGroup
 
 	// podless has the gangs that WithPodless has added.
 	podless map[snapshot.GangID]bool

@@ -133,6 +133,7 @@ func findProblems(in Input) *finder {
 	}
 	f.findUnreadableGroups()
 	f.findNodeProblems()
+	f.findAbandonedInstances()
 	f.findPolicyProblems()
 	f.findQueueMistakes()
 	f.findUnusedReservations()

@@ -13,6 +13,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/klauspost/compress/gzhttp"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
@@ -65,6 +66,8 @@ type Server struct {
 	// The scheduling loop takes mu in Record, so nothing slow may be done while it is held.
 	mu      sync.Mutex
 	history overview.History
+	// abandoned is added to the input of each cycle.
+	abandoned []cloud.AbandonedGroup
 	// last is the last cycle. It is nil until this replica has made a decision.
 	last *overview.Input
 	// changed is closed when there is something new to show. It is nil while no request is waiting.
@@ -86,6 +89,13 @@ type summary struct {
 	overview *overview.Overview
 }
 
+// SetAbandoned sets the instances that capmgr launched and no longer manages. They are shown from the next cycle on.
+func (s *Server) SetAbandoned(groups []cloud.AbandonedGroup) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.abandoned = groups
+}
+
 // Record adds a scheduling cycle. It recovers from panics, because a page must never stop the scheduler.
 func (s *Server) Record(snap *snapshot.Snapshot, p *plan.Plan) {
 	s.record(overview.Input{Snapshot: snap, Plan: p})
@@ -103,7 +113,7 @@ func (s *Server) record(in overview.Input) {
 	defer s.mu.Unlock()
 	guard.Do("record a scheduling cycle", func() {
 		in.Now, in.Cluster, in.History, in.WebhookError = s.Now(), s.Cluster, &s.history, s.WebhookError()
-		in.Playground = s.Playground != nil
+		in.Playground, in.Abandoned = s.Playground != nil, s.abandoned
 		if l := s.latestLedger(); l != nil {
 			for _, d := range l.Damage {
 				in.DamagedLedger = append(in.DamagedLedger, d.Object)
