@@ -227,7 +227,7 @@ func served(t *testing.T, resources string) string {
 	return resources
 }
 
-// checkUninstallation checks that CustomResourceDefinitions and the queues of users are all that remains.
+// checkUninstallation checks that CustomResourceDefinitions and the queues are all that remains.
 func (b *controlPlane) checkUninstallation(t *testing.T) {
 	b.helm(t, "uninstall", "capmgr", "--wait")
 	left := b.kubectl(t, "get",
@@ -236,7 +236,7 @@ func (b *controlPlane) checkUninstallation(t *testing.T) {
 				"validatingadmissionpolicies,priorityclasses,deployments,jobs,"+
 				"secrets,configmaps,serviceaccounts,queues"), "--namespace=capmgr-system",
 		"--selector=app.kubernetes.io/name=capmgr", "-o", "name")
-	if left != "" {
+	if left != "queue.scheduling.run.ai/default\n" {
 		t.Errorf("after helm uninstall, these objects remain:\n%s", left)
 	}
 	b.kubectl(t, "get", "queue", "team-a")
