@@ -5,15 +5,20 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -35,6 +40,7 @@ func TestRelease(t *testing.T) {
 			t.Error(err)
 		}
 	})
+	s.createWaitingWorkloads(t)
 	written := s.createReleasedWorkloads(t)
 	s.runCapmgr(t, 255, []string{"is running", "scale deployment/capmgr --replicas=0", "--force"},
 		"release", "--config", s.ConfigPath())
@@ -56,7 +62,7 @@ func TestRelease(t *testing.T) {
 		t.Errorf("the dry run has changed something (-before +after):\n%s", cmp.Diff(changed, after))
 	}
 
-	s.runCapmgr(t, 0, []string{"Released ", "kubectl delete namespace capmgr-system", "kubectl delete crd "},
+	s.runCapmgr(t, 0, []string{"Released ", "release --reschedule-pods", "kubectl delete namespace capmgr-system", "kubectl delete crd "},
 		"release", "--config", s.ConfigPath())
 	for name, difference := range s.differences(t, written) {
 		t.Errorf("%s is not as its user wrote it:\n%s", name, difference)
@@ -67,6 +73,61 @@ func TestRelease(t *testing.T) {
 		t.Errorf("the node has the taints %v: %v", node.Spec.Taints, err)
 	}
 	s.runCapmgr(t, 0, []string{"Released 0 objects"}, "release", "--config", s.ConfigPath())
+	s.checkRescheduling(t)
+}
+
+// createWaitingWorkloads creates workloads whose pods wait for capmgr, one for each way in which a pod gets its scheduler.
+func (s *rayTestEnv) createWaitingWorkloads(t *testing.T) {
+	t.Helper()
+	s.addNamespace(t, "waiting")
+	s.create(t, cpuRayCluster("waiting", "cluster", "missing", 1, 1, 1))
+	pod := newPod("waiting", "pod", "missing", "1")
+	template := corev1.PodTemplateSpec{ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"app": "server"}}, Spec: pod.Spec}
+	s.create(t, &appsv1.Deployment{ObjectMeta: objectMeta("waiting", "server"), Spec: appsv1.DeploymentSpec{
+		Selector: metav1.SetAsLabelSelector(template.Labels), Template: *template.DeepCopy(),
+	}})
+	template.Labels, template.Spec.RestartPolicy = nil, corev1.RestartPolicyNever
+	s.create(t, &batchv1.Job{ObjectMeta: objectMeta("waiting", "job"), Spec: batchv1.JobSpec{
+		Parallelism: new(int32(2)), BackoffLimit: new(int32(0)), Template: *template.DeepCopy(),
+	}})
+	s.create(t, pod)
+	s.waitForPendingPods(t, map[string]int{"capmgr": 6})
+}
+
+// waitForPendingPods waits until the pods of createWaitingWorkloads have certain schedulers.
+func (s *rayTestEnv) waitForPendingPods(t *testing.T, want map[string]int) {
+	t.Helper()
+	eventually(t, time.Minute, fmt.Sprint("pods for the schedulers ", want), func(context.Context) (bool, string, error) {
+		got := map[string]int{}
+		for _, p := range s.podsIn(t, "waiting") {
+			got[p.Spec.SchedulerName]++
+		}
+		return maps.Equal(got, want), fmt.Sprint(got), nil
+	})
+}
+
+func (s *rayTestEnv) checkRescheduling(t *testing.T) {
+	bound := func() []corev1.Pod {
+		return slices.DeleteFunc(s.podsIn(t, "default"), func(p corev1.Pod) bool { return p.Spec.NodeName == "" || p.DeletionTimestamp != nil })
+	}
+	running, waiting := uids(bound()), uids(s.podsIn(t, "waiting"))
+	s.runCapmgr(t, 1, []string{"pod/waiting/pod: created again"}, "release", "--reschedule-pods", "--dry-run")
+	if !maps.Equal(waiting, uids(s.podsIn(t, "waiting"))) {
+		t.Error("the dry run has replaced pods")
+	}
+
+	s.kubectl(t, "-n=capmgr-system", "delete", "configmap/capmgr-config") // as after helm uninstall
+	s.runCapmgr(t, 255, []string{"--manager-namespace"}, "release", "--reschedule-pods", "--manager-namespace=default")
+	s.runCapmgr(t, 1, []string{"its ReplicaSet server-", "Remove schedulerName"}, "release", "--reschedule-pods")
+	s.waitForPendingPods(t, map[string]int{"capmgr": 1, corev1.DefaultSchedulerName: 5})
+	s.remove(t, &appsv1.Deployment{ObjectMeta: objectMeta("waiting", "server")})
+	s.waitForPendingPods(t, map[string]int{corev1.DefaultSchedulerName: 5})
+	if out := s.runCapmgr(t, 0, nil, "release", "--reschedule-pods"); strings.Contains(out, "pending pod") {
+		t.Errorf("pods still wait for capmgr:\n%s", out)
+	}
+	if diff := cmp.Diff(running, uids(bound())); diff != "" {
+		t.Errorf("running pods were replaced (-before +after):\n%s", diff)
+	}
 }
 
 // createReleasedWorkloads creates workloads that do not fit into their queues, and waits until capmgr has changed them.

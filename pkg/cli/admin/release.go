@@ -8,17 +8,22 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"k8s.io/client-go/rest"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
 	"github.com/capmgr/capmgr/pkg/cli/admin/release"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
+// releaseOptions are the flags of capmgr release.
+type releaseOptions struct{ dryRun, force, reschedule bool }
+
 func newReleaseCommand() *cobra.Command {
-	var dryRun, force bool
+	var o releaseOptions
 	cmd := &cobra.Command{
 		Use:   "release",
 		Short: "Undo changes to workloads and nodes before capmgr is uninstalled",
@@ -28,22 +33,62 @@ share a GPU keep the annotations that name it, because their containers need the
 is left, and how to remove it. It lists the optional steps separately, because they stop workloads or delete data. It
 runs none of these steps itself, and is safe to run more than once.
 
+With --reschedule-pods, it also replaces the pods that are waiting for capmgr, so that kube-scheduler places them. It never
+touches a pod that has a node. The exit status is 1 if a pod is left waiting, for example because its Deployment names
+capmgr as its scheduler. The command still works after helm uninstall. Pass --config then, if you had a configuration file.
+
 Stop the manager first: kubectl -n capmgr-system scale deployment/capmgr --replicas=0`,
 		Args: cobra.NoArgs,
 	}
-	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "only print what would be undone")
-	cmd.Flags().BoolVar(&force, "force", false, "continue even if the manager is running, although it may make its changes again")
-	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
-		return runRelease(cmd.Context(), cmd.OutOrStdout(), config, rc, dryRun, force)
-	})
+	cmd.Flags().BoolVar(&o.dryRun, "dry-run", false, "only print what would be undone")
+	cmd.Flags().BoolVar(&o.force, "force", false, "continue even if the manager is running, although it may make its changes again")
+	cmd.Flags().BoolVar(&o.reschedule, "reschedule-pods", false, "replace the pods that wait for capmgr, so that kube-scheduler places them")
+	cli.AddClusterFlags(cmd)
+	cli.AddConfigFlags(cmd)
+	cmd.RunE = func(*cobra.Command, []string) error {
+		setLogger(errorsOnly)
+		terminal.SetProgress(connecting)
+		config, c, err := connectForRelease(cmd)
+		if err != nil {
+			return err
+		}
+		return o.run(cmd.Context(), cmd.OutOrStdout(), config, c)
+	}
+	return cmd
 }
 
-func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc *rest.Config, dryRun, force bool) error {
-	c, err := connect(ctx, rc)
-	if err != nil {
-		return err
+// uninstalledConfig stands in for a configuration that was deleted with the chart. It leaves out the name kai-scheduler,
+// because such pods may belong to KAI Scheduler.
+const uninstalledConfig = "{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration, schedulerNames: [capmgr]}"
+
+// connectForRelease returns the configuration and a client, also if the chart is already uninstalled.
+func connectForRelease(cmd *cobra.Command) (*v1alpha1.Config, client.Client, error) {
+	config, configErr := cli.ConfigOf(cmd)
+	if client.IgnoreNotFound(configErr) != nil {
+		return nil, nil, configErr
 	}
-	if !dryRun && !force {
+	rc, err := cli.ClusterOf(cmd)
+	if err != nil {
+		return nil, nil, err
+	}
+	c, err := connect(cmd.Context(), tuned(rc))
+	if err != nil || configErr == nil {
+		return config, c, err
+	}
+	if config, _, err = v1alpha1.ParseConfig([]byte(uninstalledConfig)); err != nil {
+		return nil, nil, err
+	}
+	// The Lease outlives the chart. Without it, the namespace is probably wrong, and a manager may be running elsewhere.
+	election := &config.LeaderElection
+	election.Namespace = cmd.Flag("manager-namespace").Value.String()
+	if c.Get(cmd.Context(), client.ObjectKey{Namespace: election.Namespace, Name: election.Name}, &coordinationv1.Lease{}) != nil {
+		return nil, nil, configErr
+	}
+	return config, c, nil
+}
+
+func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1.Config, c client.Client) (err error) {
+	if !o.dryRun && !o.force {
 		election := config.LeaderElection
 		holder, err := leader(ctx, c, election, time.Now())
 		if err != nil {
@@ -58,7 +103,7 @@ func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc 
 	const searching = "Looking for changes to undo..."
 	objects := 0
 	gangs := kinds.BuiltIn().With(config.WorkloadKinds).Gangs()
-	r := release.Release{Client: c, DryRun: dryRun, Gangs: gangs, Report: func(object string, undone []string) {
+	r := release.Release{Client: c, DryRun: o.dryRun, Gangs: gangs, Report: func(object string, undone []string) {
 		objects++
 		fmt.Fprintf(out, "%s: %s\n", object, strings.Join(undone, ", "))
 		terminal.SetProgress(searching)
@@ -67,10 +112,22 @@ func runRelease(ctx context.Context, out io.Writer, config *v1alpha1.Config, rc 
 	if err := r.Run(ctx); err != nil {
 		return err
 	}
+	var left []string
+	if o.reschedule {
+		if left, err = r.Reschedule(ctx, config.SchedulerNames); err != nil {
+			return err
+		}
+	}
 	done := "Released"
-	if dryRun {
+	if o.dryRun {
 		done = "Would release"
 	}
 	fmt.Fprintf(out, "%s %s.\n", done, plan.Count(objects, "object"))
-	return printRemaining(ctx, out, c, config)
+	if len(left) > 0 {
+		fmt.Fprintf(out, "\nThese pods are left waiting for capmgr. Remove the causes, and run this command again:\n- %s\n", strings.Join(left, "\n- "))
+	}
+	if err := printRemaining(ctx, out, c, config); err != nil || len(left) == 0 {
+		return err
+	}
+	return cli.ExitCode(1)
 }

@@ -182,22 +182,24 @@ func busyInstances(ctx context.Context, c client.Client) (map[string]bool, error
 // addLeftovers adds the steps for CapacityRequests, pending pods and the pods that hold shared GPUs.
 func (c *cleanup) addLeftovers(ctx context.Context, cluster client.Client, config *v1alpha1.Config) error {
 	type leftover struct {
-		kind                  schema.GroupVersionKind
-		options               client.ListOptions
-		add                   func(what string, commands ...string)
-		noun, detail, command string
+		kind                        schema.GroupVersionKind
+		options                     client.ListOptions
+		add                         func(what string, commands ...string)
+		verb, noun, detail, command string
 	}
 	pod := corev1.SchemeGroupVersion.WithKind("Pod")
 	namespace, holders := config.LeaderElection.Namespace, labels.SelectorFromSet(sharing.HolderLabels)
 	all := []leftover{{
 		kind:    v1alpha1.GroupVersion.WithKind("CapacityRequest"),
 		add:     c.require,
+		verb:    "Delete",
 		noun:    "CapacityRequest",
 		command: "kubectl delete capacityrequests --all --all-namespaces",
 	}, {
 		kind:    pod,
 		options: client.ListOptions{Namespace: namespace, LabelSelector: holders},
 		add:     c.offer,
+		verb:    "Delete",
 		noun:    "pod",
 		detail:  " holding shared GPUs. First wait until the pods that share those GPUs have ended",
 		command: "kubectl -n " + namespace + " delete pods --selector " + holders.String(),
@@ -208,10 +210,11 @@ func (c *cleanup) addLeftovers(ctx context.Context, cluster client.Client, confi
 		all = append(all, leftover{
 			kind:    pod,
 			options: client.ListOptions{Raw: &metav1.ListOptions{FieldSelector: selector}},
-			add:     c.offer,
+			add:     c.require,
+			verb:    "Reschedule",
 			noun:    "pending pod",
-			detail:  " with the scheduler name " + name + ".\n  Such pods never start unless another scheduler has that name",
-			command: "kubectl delete pods --all-namespaces --field-selector " + selector,
+			detail:  " with the scheduler name " + name + ", unless another scheduler has that name",
+			command: "capmgr release --reschedule-pods --manager-namespace " + namespace,
 		})
 	}
 	for _, l := range all {
@@ -221,7 +224,7 @@ func (c *cleanup) addLeftovers(ctx context.Context, cluster client.Client, confi
 			return fmt.Errorf("count objects of kind %s: %w", l.kind.Kind, err)
 		}
 		if len(list.Items) > 0 {
-			l.add("Delete "+plan.Count(len(list.Items), l.noun)+l.detail, l.command)
+			l.add(l.verb+" "+plan.Count(len(list.Items), l.noun)+l.detail, l.command)
 		}
 	}
 	return nil
@@ -259,7 +262,7 @@ func (c *cleanup) addQueueRoles(ctx context.Context, cluster client.Client) erro
 func (c *cleanup) addInstallation(ctx context.Context, cluster client.Client, namespace string) error {
 	switch err := cluster.Get(ctx, client.ObjectKey{Name: namespace}, &corev1.Namespace{}); {
 	case err == nil:
-		c.require("Uninstall the chart. This keeps the ledger, and all queues except the queue default",
+		c.require("Uninstall the chart. This keeps the ledger and the queues",
 			"helm uninstall capmgr --namespace "+namespace)
 		c.offer("Delete the namespace with the ledger, which is your whole cost history. The first command saves a copy",
 			"kubectl -n "+namespace+" get configmaps --selector app.kubernetes.io/component=capmgr-ledger -o yaml >ledger.yaml &&",

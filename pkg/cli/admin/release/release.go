@@ -22,6 +22,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/execute/marks"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -37,6 +38,9 @@ type Release struct {
 	// Report is called for each changed object with what was undone, or what would be undone in a dry run.
 	Report func(object string, undone []string)
 }
+
+// perPage is how many objects are listed with one request.
+const perPage = 500
 
 // undoFunc undoes part of what capmgr has written to an object, and returns a description of each change.
 type undoFunc func(*unstructured.Unstructured) ([]string, error)
@@ -55,6 +59,8 @@ var released = []struct {
 	{batchv1.SchemeGroupVersion.WithKind("Job"), removeAnnotations, nil, true},
 	{schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), nil, removeConditions, false},
 	{corev1.SchemeGroupVersion.WithKind("Pod"), removeAnnotations, nil, false},
+	// Karpenter copies the annotations of a NodeClaim to its node, which may still be booting.
+	{karpenter.NodeClaimKind, undoNode, nil, false},
 	{corev1.SchemeGroupVersion.WithKind("Node"), undoNode, nil, false},
 }
 
@@ -107,14 +113,13 @@ func (r *Release) patchStatus(ctx context.Context, o client.Object, p client.Pat
 
 // releaseKind releases all objects of a kind.
 func (r *Release) releaseKind(ctx context.Context, kind schema.GroupVersionKind, steps []undoStep) error {
-	const perPage = 500
 	var errs []error
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(kind)
 	for first := true; first || list.GetContinue() != ""; first = false {
 		err := r.Client.List(ctx, list, client.Limit(perPage), client.Continue(list.GetContinue()))
 		if meta.IsNoMatchError(err) {
-			return nil // KubeRay is not installed, or the API server does not serve PodGroups.
+			return nil // KubeRay or Karpenter is not installed, or the API server does not serve PodGroups.
 		}
 		if err != nil {
 			return errors.Join(append(errs, fmt.Errorf("list objects of kind %s: %w", kind.Kind, err))...)

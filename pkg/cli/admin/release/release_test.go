@@ -130,8 +130,10 @@ capmgr.io/desired-replicas: a=4, capmgr.io/workers: '{"a":{"replicas":2}}', capm
 spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: {conditions: [{type: capmgr.io/Scheduled, status: "False"}]}}`)
 	node := object(t,
 		`{apiVersion: v1, kind: Node, metadata: {name: gpu-1}, spec: {taints: [{key: capmgr.io/draining, effect: NoSchedule}]}}`)
+	booting := object(t, `{apiVersion: karpenter.sh/v1, kind: NodeClaim, metadata: {name: booting,
+labels: {capmgr.io/launched: "true"}, annotations: {karpenter.sh/do-not-disrupt: "true"}}}`)
 	patches := 0
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster,
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster, booting,
 		node).WithStatusSubresource(cluster).WithInterceptorFuncs(interceptor.Funcs{
 		Patch: func(
 			ctx context.Context, c client.WithWatch, o client.Object, patch client.Patch, options ...client.PatchOption,
@@ -157,6 +159,7 @@ spec: {suspend: true, workerGroupSpecs: [{groupName: a, replicas: 2}]}, status: 
 		"raycluster/ml/train: replicas of a from 2 to 4, suspension (preempted), " +
 			"annotation capmgr.io/desired-replicas, " +
 			"annotation capmgr.io/workers, annotation capmgr.io/suspension, condition capmgr.io/Scheduled",
+		"nodeclaim/booting: annotation karpenter.sh/do-not-disrupt",
 		"node/gpu-1: taint capmgr.io/draining",
 	}
 	if diff := cmp.Diff(want, run(true)); diff != "" || patches > 0 {
