@@ -1119,6 +1119,8 @@ data:
       webhook: {}
       # To schedule the Ray workloads of only some namespaces, and leave the others to their current scheduler, add:
       # ray: {namespaces: [team-a]}
+  # The checksum tells capmgr whether you have edited config.yaml, so leave it as it is.
+  checksum: "2d62dedbf98c5dc4165fb02b88dafa3d64a0e3e34a81fbc3496ec2313318b24e"
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -2078,10 +2080,15 @@ spec:
             drop: [ALL]
         volumeMounts:
         - {name: config, mountPath: /etc/capmgr, readOnly: true}
+        - {name: editable-config, mountPath: /etc/capmgr-config, readOnly: true}
       volumes:
       - name: config
         configMap:
           name: capmgr-config
+      - name: editable-config
+        configMap:
+          name: capmgr-config
+          optional: true
       affinity:
         # Avoid GPU nodes, because capmgr's own pods would prevent their scale-down.
         nodeAffinity:
@@ -2155,7 +2162,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version and configuration gets a Job with a different name.
-  name: capmgr-certificate-3788b9c8
+  name: capmgr-certificate-52d1390c
   namespace: capmgr-system
   labels:
     app.kubernetes.io/name: capmgr
@@ -2192,10 +2199,15 @@ spec:
             drop: [ALL]
         volumeMounts:
         - {name: config, mountPath: /etc/capmgr, readOnly: true}
+        - {name: editable-config, mountPath: /etc/capmgr-config, readOnly: true}
       volumes:
       - name: config
         configMap:
           name: capmgr-config
+      - name: editable-config
+        configMap:
+          name: capmgr-config
+          optional: true
 ---
 # The Job capmgr-certificate adds the caBundle. If the webhook is not available, objects are created without its
 # changes, except for pods that only capmgr can schedule.
@@ -2884,12 +2896,19 @@ spec:
   matchConditions:
   - name: by-capmgr
     expression: "request.userInfo.username == 'system:serviceaccount:capmgr-system:capmgr'"
+  # The old pods keep their image during a rollout, so any tag or digest from the same repository is allowed.
+  variables:
+  - name: repository
+    expression: "'^([^@]*/)?[^/:@]+'"
+  - name: repositories
+    expression: >-
+      ["ghcr.io/capmgr/capmgr:v0.1.0"].map(image, image.find(variables.repository))
   validations:
   - expression: >-
       object.spec.?serviceAccountName.orValue('default') == 'default' && !object.spec.?automountServiceAccountToken.orValue(true) &&
       !has(object.spec.volumes) && !object.spec.?hostNetwork.orValue(false) && !object.spec.?hostPID.orValue(false) &&
       (object.spec.containers + object.spec.?initContainers.orValue([])).all(c,
-        c.image == 'ghcr.io/capmgr/capmgr:v0.1.0' && !has(c.command) && c.?args[?0].orValue('') == 'gpu-holder' &&
+        c.image.find(variables.repository) in variables.repositories && !has(c.command) && c.?args[?0].orValue('') == 'gpu-holder' &&
         !has(c.env) && !has(c.envFrom) && !c.?securityContext.?privileged.orValue(false))
     reason: Forbidden
     message: capmgr creates only pods that hold shared GPUs

@@ -10,6 +10,20 @@ set -euo pipefail
 file=${1:?usage: deploy/upgrade.sh FILE}
 manifests=$(<"$file")
 
+# The running pods read the same ConfigMap when they restart, so an invalid configuration must not reach the cluster.
+if command -v capmgr >/dev/null; then
+  config=$(mktemp)
+  trap 'rm -f "$config"' EXIT
+  kubectl annotate --local -f - checked=true <<<"$manifests" >"$config" \
+    --output='go-template={{if eq .metadata.name "capmgr-config"}}{{index .data "config.yaml"}}{{end}}'
+  if [[ -s $config ]] && ! capmgr check "$config" >/dev/null; then
+    echo "Nothing was applied: correct the configuration in $file." >&2
+    exit 1
+  fi
+else
+  echo "Warning: the configuration is not checked, because the command capmgr is not installed." >&2
+fi
+
 actions=$(kubectl get validatingadmissionpolicybindings capmgr-queues capmgr-gpu-pods --ignore-not-found \
   --output='jsonpath={..validationActions}')
 if [[ $actions == *Deny* ]]; then

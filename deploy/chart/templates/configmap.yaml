@@ -1,3 +1,7 @@
+{{- $text := include "capmgr.editableConfig" . }}
+{{- /* A block is easier to read, but does not preserve unusual white space, which would look like an edit. */}}
+{{- $yaml := toYaml $text | nindent 4 }}
+{{- if ne (get (fromYaml (print "  text:" $yaml "\n")) "text") $text }}{{ $yaml = print " " (toJson $text) }}{{ end }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -5,4 +9,6 @@ metadata:
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 data:
-  config.yaml: {{- (include "capmgr.config" .) | toYaml | nindent 4 }}
+  config.yaml: {{- $yaml }}
+  # The checksum tells capmgr whether you have edited config.yaml, so leave it as it is.
+  checksum: {{ sha256sum $text | quote }}

@@ -78,12 +78,8 @@ spec:
         {{- end }}
         resources: {{- toYaml .Values.resources | nindent 10 }}
         securityContext: {{- include "capmgr.securityContext" . | nindent 10 }}
-        volumeMounts:
-        - {name: config, mountPath: /etc/capmgr, readOnly: true}
-      volumes:
-      - name: config
-        configMap:
-          name: capmgr-config
+        volumeMounts: {{- include "capmgr.configMounts" . | nindent 8 }}
+      volumes: {{- include "capmgr.configVolumes" . | nindent 6 }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -1,5 +1,4 @@
 {{- if .Values.networkPolicy.enabled }}
-{{- $config := include "capmgr.config" . | fromYaml }}
 # The webhook is open to all pods, because the API server has no address that a policy could name. The metrics are open
 # only to the namespaces in networkPolicy.metricsFrom. Kubelets can always reach the health checks.
 apiVersion: networking.k8s.io/v1
@@ -14,9 +13,9 @@ spec:
       app.kubernetes.io/name: capmgr
   policyTypes: [Ingress]
   ingress:
-  {{- if hasKey $config "webhook" }}
+  {{- range (include "capmgr.needs" . | fromJson).webhookPorts }}
   - ports:
-    - {protocol: TCP, port: {{ dig "webhook" "port" 9443 $config }}}
+    - {protocol: TCP, port: {{ . }}}
   {{- end }}
   - from:
     - namespaceSelector:

@@ -1,5 +1,4 @@
-{{- $scheduling := (include "capmgr.config" . | fromYaml).scheduling | default dict }}
-{{- if and (not .Values.observeOnly) $scheduling.waitForConfigMaps }}
+{{- if (include "capmgr.needs" . | fromJson).configMaps }}
 # capmgr requests only the metadata of ConfigMaps, but RBAC cannot limit it to that.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

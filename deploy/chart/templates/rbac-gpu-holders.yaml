@@ -40,12 +40,19 @@ spec:
   matchConditions:
   - name: by-capmgr
     expression: "request.userInfo.username == 'system:serviceaccount:{{ .Release.Namespace }}:capmgr'"
+  # The old pods keep their image during a rollout, so any tag or digest from the same repository is allowed.
+  variables:
+  - name: repository
+    expression: "'^([^@]*/)?[^/:@]+'"
+  - name: repositories
+    expression: >-
+      {{ append (include "capmgr.running" . | fromJson).images (include "capmgr.image" .) | uniq | sortAlpha | toJson }}.map(image, image.find(variables.repository))
   validations:
   - expression: >-
       object.spec.?serviceAccountName.orValue('default') == 'default' && !object.spec.?automountServiceAccountToken.orValue(true) &&
       !has(object.spec.volumes) && !object.spec.?hostNetwork.orValue(false) && !object.spec.?hostPID.orValue(false) &&
       (object.spec.containers + object.spec.?initContainers.orValue([])).all(c,
-        c.image == '{{ include "capmgr.image" . }}' && !has(c.command) && c.?args[?0].orValue('') == 'gpu-holder' &&
+        c.image.find(variables.repository) in variables.repositories && !has(c.command) && c.?args[?0].orValue('') == 'gpu-holder' &&
         !has(c.env) && !has(c.envFrom) && !c.?securityContext.?privileged.orValue(false))
     reason: Forbidden
     message: capmgr creates only pods that hold shared GPUs

@@ -19,9 +19,7 @@ rules:
 - apiGroups: [eks.amazonaws.com]
   resources: [nodeclasses]
   verbs: [get]
-{{- $providers := list }}
-{{- range (include "capmgr.config" . | fromYaml).nodeGroups }}{{ $providers = append $providers .provider }}{{ end }}
-{{- if has "karpenter" $providers }}
+{{- if has "karpenter" (include "capmgr.needs" . | fromJson).providers }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -16,7 +16,9 @@ rules:
 - apiGroups: [""]
   resources: [pods]
   verbs: [patch]
-{{- if .Values.provisioningRequests }}
+{{- $isInUse := has "provisioning-request" (include "capmgr.needs" . | fromJson).providers }}
+{{- $isKept := and $isInUse (lookup "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" "capmgr-provisioning-requests") }}
+{{- if or .Values.provisioningRequests $isKept }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

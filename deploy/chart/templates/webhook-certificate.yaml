@@ -5,7 +5,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version and configuration gets a Job with a different name.
-  name: capmgr-certificate-{{ print (include "capmgr.image" .) (include "capmgr.config" .) | sha256sum | trunc 8 }}
+  name: capmgr-certificate-{{ print (include "capmgr.image" .) (include "capmgr.configVolumes" .) | sha256sum | trunc 8 }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:
@@ -31,18 +31,16 @@ spec:
           requests: {cpu: 50m, memory: 64Mi}
           limits: {memory: 256Mi}
         securityContext: {{- include "capmgr.securityContext" . | nindent 10 }}
-        volumeMounts:
-        - {name: config, mountPath: /etc/capmgr, readOnly: true}
-      volumes:
-      - name: config
-        configMap:
-          name: capmgr-config
+        volumeMounts: {{- include "capmgr.configMounts" . | nindent 8 }}
+      volumes: {{- include "capmgr.configVolumes" . | nindent 6 }}
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 6 }}
       {{- end }}
+{{- end }}
+{{- if (include "capmgr.needs" . | fromJson).webhook }}
 ---
 apiVersion: v1
 kind: ServiceAccount

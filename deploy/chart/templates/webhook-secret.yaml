@@ -1,4 +1,4 @@
-{{- if hasKey (include "capmgr.config" . | fromYaml) "webhook" }}
+{{- if (include "capmgr.needs" . | fromJson).webhook }}
 # The Job capmgr-certificate writes the certificate to this Secret. It has no permission to create Secrets.
 apiVersion: v1
 kind: Secret

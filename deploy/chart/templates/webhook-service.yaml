@@ -1,4 +1,4 @@
-{{- if hasKey (include "capmgr.config" . | fromYaml) "webhook" }}
+{{- if (include "capmgr.needs" . | fromJson).webhook }}
 apiVersion: v1
 kind: Service
 metadata:

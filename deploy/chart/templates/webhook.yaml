@@ -1,5 +1,6 @@
 {{- $config := include "capmgr.config" . | fromYaml }}
-{{- if hasKey $config "webhook" }}
+{{- $needs := include "capmgr.needs" . | fromJson }}
+{{- if $needs.webhook }}
 {{- $schedulers := $config.schedulerNames | default (list "capmgr" "kai-scheduler") }}
 {{- $others := list .Release.Namespace "kube-system" "kube-node-lease" "kube-public" }}
 # The Job capmgr-certificate adds the caBundle. If the webhook is not available, objects are created without its
@@ -28,7 +29,7 @@ webhooks:
     matchLabels: {ray.io/is-ray-node: "yes"}
   rules:
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
-{{- if dig "scheduleByQueueLabel" false ($config.webhook | default dict) }}
+{{- if $needs.queueLabel }}
 # This comes before the webhooks for shared GPUs, which select pods by the scheduler name that it sets.
 - name: queue-label.capmgr.io
   admissionReviewVersions: [v1]

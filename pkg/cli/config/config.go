@@ -22,6 +22,9 @@ func Load(path string) (*v1alpha1.Config, error) {
 
 // Read reads the configuration file at path, sets defaults and validates it.
 func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
+	if path == MountedPath {
+		path = PathInPod("/")
+	}
 	data, err := input.ReadFile(path, maxSize)
 	if err != nil {
 		return nil, fmt.Errorf("read configuration: %w", err)

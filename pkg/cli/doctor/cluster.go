@@ -209,8 +209,11 @@ func (d *Doctor) checkQueues(ctx context.Context) ([]Finding, error) {
 // checkManager looks for a running leader.
 func (d *Doctor) checkManager(ctx context.Context) ([]Finding, error) {
 	leader, err := d.Leader(ctx)
-	if err != nil || leader != "" {
+	if err != nil {
 		return nil, err
+	}
+	if leader != "" {
+		return d.checkRollout(ctx)
 	}
 	namespace := d.Config.LeaderElection.Namespace
 	return []Finding{{

@@ -1,0 +1,79 @@
+{{- /*
+Helm changes all objects at once, but the old pods keep running until the new ones are ready, which may be never. These
+templates keep what the old pods need. The next upgrade removes it. `helm template` cannot see the old pods.
+*/}}
+
+{{- /* Returns the name of the ConfigMap with this revision's copy of the configuration. */}}
+{{- define "capmgr.configCopy" -}}
+capmgr-config-{{ include "capmgr.config" . | sha256sum | trunc 10 }}
+{{- end }}
+
+{{- /* Returns JSON with the images of the manager's present pods, and their configurations by the name of the ConfigMap. */}}
+{{- define "capmgr.running" -}}
+{{- /* The result is remembered, because many templates need it. */}}
+{{- if not (hasKey . "capmgrRunning") }}
+{{- $images := list }}
+{{- $configs := dict }}
+{{- range (lookup "apps/v1" "ReplicaSet" .Release.Namespace "").items }}
+{{- if and .spec.replicas (eq (dig "labels" "app.kubernetes.io/name" "" .metadata) "capmgr") }}
+{{- range .spec.template.spec.containers }}
+{{- range .args }}
+{{- if hasPrefix "--image=" . }}{{ $images = append $images (trimPrefix "--image=" .) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- range .spec.template.spec.volumes }}
+{{- $name := dig "configMap" "name" "" . }}
+{{- if and (eq .name "config") (regexMatch "^capmgr-config(-[0-9a-f]{10})?$" $name) }}
+{{- with dig "data" "config.yaml" "" (lookup "v1" "ConfigMap" $.Release.Namespace $name) }}{{ $_ := set $configs $name . }}{{ end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- $_ := set . "capmgrRunning" (dict "images" $images "configs" $configs) }}
+{{- end }}
+{{- toJson .capmgrRunning }}
+{{- end }}
+
+{{- /* Returns JSON that says which optional objects the new pods or the present ones need. An observer needs none. */}}
+{{- define "capmgr.needs" -}}
+{{- $needs := dict "providers" list "webhookPorts" list }}
+{{- if not .Values.observeOnly }}
+{{- range append (values (include "capmgr.running" . | fromJson).configs | sortAlpha) (include "capmgr.config" .) }}
+{{- $config := fromYaml . }}
+{{- if hasKey $config "webhook" }}
+{{- $webhook := $config.webhook | default dict }}
+{{- $_ := set $needs "webhook" true }}
+{{- $_ = set $needs "webhookPorts" (append $needs.webhookPorts ($webhook.port | default 9443 | int) | uniq) }}
+{{- if $webhook.scheduleByQueueLabel }}{{ $_ = set $needs "queueLabel" true }}{{ end }}
+{{- end }}
+{{- if ($config.scheduling | default dict).waitForConfigMaps }}{{ $_ := set $needs "configMaps" true }}{{ end }}
+{{- range $config.nodeGroups }}{{ $_ := set $needs "providers" (append $needs.providers .provider) }}{{ end }}
+{{- end }}
+{{- end }}
+{{- toJson $needs }}
+{{- end }}
+
+{{- /*
+Returns the text for the ConfigMap capmgr-config. The pods of earlier charts have no copy of their own and mount this
+ConfigMap, so its settings must not change while they exist.
+*/}}
+{{- define "capmgr.editableConfig" -}}
+{{- $new := include "capmgr.config" . }}
+{{- $mounted := get (include "capmgr.running" . | fromJson).configs "capmgr-config" }}
+{{- if and $mounted (not (deepEqual (fromYaml $mounted) (fromYaml $new))) }}{{ $mounted }}{{ else }}{{ $new }}{{ end }}
+{{- end }}
+
+{{- define "capmgr.configMounts" -}}
+- {name: config, mountPath: /etc/capmgr, readOnly: true}
+- {name: editable-config, mountPath: /etc/capmgr-config, readOnly: true}
+{{- end }}
+
+{{- define "capmgr.configVolumes" -}}
+- name: config
+  configMap:
+    name: {{ include "capmgr.configCopy" . }}
+- name: editable-config
+  configMap:
+    name: capmgr-config
+    optional: true
+{{- end }}

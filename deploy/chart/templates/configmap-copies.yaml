@@ -1,0 +1,17 @@
+{{- /* Each pod mounts a copy of the configuration that no upgrade changes, so that it can restart while a rollout hangs. */}}
+{{- $copies := omit (include "capmgr.running" . | fromJson).configs "capmgr-config" }}
+{{- range $name, $text := set $copies (include "capmgr.configCopy" .) (include "capmgr.config" .) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace }}
+  labels: {{- include "capmgr.labels" $ | nindent 4 }}
+  # Tools that apply the rendered chart must not delete this copy while old pods may need it.
+  annotations:
+    argocd.argoproj.io/sync-options: PruneLast=true
+    kustomize.toolkit.fluxcd.io/prune: disabled
+data:
+  config.yaml: {{ toJson $text }}
+{{- end }}
