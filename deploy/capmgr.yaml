@@ -2296,6 +2296,24 @@ webhooks:
   namespaceSelector: *ray
   rules:
   - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayjobs], operations: [CREATE], scope: Namespaced}
+# Applying the same manifest again leaves the worker groups at the sizes that capmgr has given them.
+- name: rayclusters.capmgr.io
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 2
+  reinvocationPolicy: Never
+  clientConfig:
+    service: {namespace: capmgr-system, name: capmgr-webhook, path: /rayclusters}
+  namespaceSelector: *namespaces
+  matchConditions:
+  - name: has-desired-sizes
+    expression: >-
+      object.metadata.?annotations.orValue({}).exists(key, key in ['capmgr.io/desired-replicas', 'capmgr.io/desired-max-replicas'])
+  - name: not-by-capmgr
+    expression: "request.userInfo.username != 'system:serviceaccount:capmgr-system:capmgr'"
+  rules:
+  - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayclusters], operations: [UPDATE], scope: Namespaced}
 ---
 # Leader election gets its own priority level in the API server, so that the Lease is renewed even while capmgr's other
 # requests are queued. By default, only ServiceAccounts in kube-system get that level.

@@ -275,8 +275,12 @@ func TestWebhookFailurePolicy(t *testing.T) {
 				t.Errorf("%s does not exclude the namespace %s", w.Name, namespace)
 			}
 		}
+		operation := admissionregistrationv1.Create
+		if w.Name == "rayclusters.capmgr.io" {
+			operation = admissionregistrationv1.Update
+		}
 		for _, r := range w.Rules {
-			if !slices.Equal(r.Operations, []admissionregistrationv1.OperationType{admissionregistrationv1.Create}) ||
+			if !slices.Equal(r.Operations, []admissionregistrationv1.OperationType{operation}) ||
 				slices.Contains(r.Resources, "*") {
 				t.Errorf("%s has the rule %+v", w.Name, r)
 			}
@@ -289,6 +293,7 @@ func TestWebhookFailurePolicy(t *testing.T) {
 	}
 	want := []string{
 		webhook.PodsPath, webhook.SharedGPUsPath, webhook.SharedGPUsPath, webhook.JobsPath, webhook.RayJobsPath,
+		webhook.RayClustersPath,
 	}
 	if !slices.Equal(paths, want) {
 		t.Errorf("paths %v", paths)

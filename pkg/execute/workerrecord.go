@@ -13,7 +13,9 @@ import (
 func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.ResizeWorkerGroup, removed []plan.RemovedWorker) (map[string]string, error) {
 	list := s.NewWorkersToDelete(removed)
 	field := scaledField{userValues: v1alpha1.DesiredReplicasAnnotation, group: s.Name, to: s.To, userValue: s.DesiredReplicas}
+	field.isDeclared = isDeclared(annotations, s)
 	return updateRecord(annotations, field, func(g *ray.GroupRecord) {
+		g.Declared = field.isDeclared
 		if s.From != s.To || len(s.CompletedDeletions) == 0 { // Otherwise only workersToDelete is written.
 			g.Replicas = &s.To
 		}
@@ -25,6 +27,15 @@ func ResizeAnnotations(annotations map[string]string, now time.Time, s plan.Resi
 			g.RecordScaling(s.From, s.To, now.UTC().Truncate(time.Second))
 		}
 	})
+}
+
+// isDeclared reports whether the user has set the desired replicas of a group in the annotation. Invalid annotations are
+// left for updateRecord to report.
+func isDeclared(annotations map[string]string, s plan.ResizeWorkerGroup) bool {
+	record, _ := ray.ReadRecord(annotations)
+	desired, _ := ray.ParseCounts(annotations[v1alpha1.DesiredReplicasAnnotation])
+	_, hasEntry := desired[s.Name]
+	return hasEntry && record[s.Name].IsDeclared(s.From)
 }
 
 // MaxReplicasAnnotations returns the annotations that record a change of maxReplicas on the RayCluster.
@@ -42,6 +53,8 @@ type scaledField struct {
 	to, userValue int
 	// userValues is the annotation that keeps the user's value while the field has a different one.
 	userValues string
+	// isDeclared is true if that annotation comes from the user's manifest, so that it must stay as it is.
+	isDeclared bool
 }
 
 // updateRecord updates the record of what capmgr has written to one worker group, and returns the annotations that store it.
@@ -61,8 +74,9 @@ func updateRecord(annotations map[string]string, field scaledField, change func(
 	g := record[field.group]
 	change(&g)
 	record[field.group] = g
-	return map[string]string{
-		field.userValues:           ray.FormatCounts(userValues),
-		v1alpha1.WorkersAnnotation: record.String(),
-	}, nil
+	changed := map[string]string{v1alpha1.WorkersAnnotation: record.String()}
+	if !field.isDeclared {
+		changed[field.userValues] = ray.FormatCounts(userValues)
+	}
+	return changed, nil
 }

@@ -50,6 +50,7 @@ func addWebhook(
 	server.Register(webhook.SharedGPUsPath, &ctrlwebhook.Admission{Handler: sharer.Pods()})
 	server.Register(webhook.JobsPath, &ctrlwebhook.Admission{Handler: setter.Jobs()})
 	server.Register(webhook.RayJobsPath, &ctrlwebhook.Admission{Handler: suspender.RayJobs()})
+	server.Register(webhook.RayClustersPath, &ctrlwebhook.Admission{Handler: webhook.KeepWorkerGroups()})
 	if w.ScheduleByQueueLabel {
 		handOver := &webhook.HandOver{Reader: mgr.GetAPIReader(), SchedulerName: setter.SchedulerName}
 		server.Register(webhook.QueueLabelPath, &ctrlwebhook.Admission{Handler: handOver.Pods()})

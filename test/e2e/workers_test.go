@@ -130,32 +130,33 @@ func (s *testEnv) waitForScheduled(
 	})
 }
 
-// TestFieldConflictWithGitOps has a GitOps tool that keeps writing the replicas of its manifest (kuberay#4149).
+// TestFieldConflictWithGitOps has a GitOps tool that keeps writing replicas (kuberay#4149). It alternates between two
+// numbers, because the webhook would absorb a repetition of the same one.
 func TestFieldConflictWithGitOps(t *testing.T) {
 	t.Parallel()
 	s := sharedRayEnv(t, "gitops")
 	s.createQueue(t, "gitops", 1600) // a head and two workers
-	manifest := manifestOf(t, cpuRayCluster("gitops", "rc", "gitops", 3, 1, 8))
-	sync := func() {
+	sync := func(replicas int32) {
 		t.Helper()
-		err := s.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(manifest.DeepCopy()),
+		manifest := manifestOf(t, cpuRayCluster("gitops", "rc", "gitops", replicas, 1, 8))
+		err := s.Client.Apply(t.Context(), client.ApplyConfigurationFromUnstructured(manifest),
 			client.FieldOwner("argocd-controller"), client.ForceOwnership)
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	sync()
+	sync(3)
 	lowered := func(why string) {
 		t.Helper()
 		eventually(t, time.Minute, why, func(ctx context.Context) (bool, string, error) {
 			rc, err := s.rayCluster(ctx, "gitops", "rc")
-			return *rc.Spec.WorkerGroupSpecs[0].Replicas == 2, "three", err
+			return *rc.Spec.WorkerGroupSpecs[0].Replicas == 2, "more", err
 		})
 	}
 	lowered("replicas to be lowered")
-	sync()
+	sync(4)
 	lowered("replicas to be lowered again")
-	sync()
+	sync(3)
 	eventually(t, time.Minute, "the condition FieldConflict", func(ctx context.Context) (bool, string, error) {
 		rc, err := s.rayCluster(ctx, "gitops", "rc")
 		c := meta.FindStatusCondition(rc.Status.Conditions, v1alpha1.ConditionFieldConflict)
@@ -166,7 +167,7 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 	if !meta.IsStatusConditionTrue(rc.Status.Conditions, "FieldContention") {
 		t.Errorf("the condition is missing under its former name: %+v", rc.Status.Conditions)
 	}
-	sync()
+	sync(3)
 	// Another scheduling cycle does not change it.
 	s.create(t, cpuRayCluster("gitops", "other", "open", 1, 1, 1))
 	s.waitForReady(t, "gitops", "other", time.Minute)

@@ -110,4 +110,22 @@ webhooks:
   namespaceSelector: *ray
   rules:
   - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayjobs], operations: [CREATE], scope: Namespaced}
+# Applying the same manifest again leaves the worker groups at the sizes that capmgr has given them.
+- name: rayclusters.capmgr.io
+  admissionReviewVersions: [v1]
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 2
+  reinvocationPolicy: Never
+  clientConfig:
+    service: {namespace: {{ .Release.Namespace }}, name: capmgr-webhook, path: /rayclusters}
+  namespaceSelector: *namespaces
+  matchConditions:
+  - name: has-desired-sizes
+    expression: >-
+      object.metadata.?annotations.orValue({}).exists(key, key in ['capmgr.io/desired-replicas', 'capmgr.io/desired-max-replicas'])
+  - name: not-by-capmgr
+    expression: "request.userInfo.username != 'system:serviceaccount:{{ .Release.Namespace }}:capmgr'"
+  rules:
+  - {apiGroups: [ray.io], apiVersions: [v1], resources: [rayclusters], operations: [UPDATE], scope: Namespaced}
 {{- end }}

@@ -202,7 +202,7 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 		Class:  KeepsWaiting,
 		Cause:  message.Format("%s keeps overwriting the replicas of %s", g.Ray.FieldConflictManager, workload(g.Ref())),
 		Effect: message.Format("It runs with %d of %s", running, plan.Count(wanted, "worker")),
-		Help:   message.Plain("Remove replicas from the manifest that it applies"),
+		Help:   message.Plain("Check with capmgr doctor that the webhook works, and then replace replicas in the manifest by this annotation"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"--overwrite", "capmgr.io/desired-replicas="+strings.Join(replicas, ",")),
 		Action: message.Format("capmgr does not resize it until %s", Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now)),

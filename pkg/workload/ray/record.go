@@ -20,6 +20,19 @@ type GroupRecord struct {
 	Deleted       []string  `json:"named,omitempty"`       // capmgr added these pods to workersToDelete.
 	LastScaleUp   time.Time `json:"grown,omitzero"`
 	LastScaleDown time.Time `json:"shrunk,omitzero"`
+
+	// Declared is true if the user, not capmgr, has put the group into the annotation for the desired replicas.
+	Declared bool `json:"declared,omitempty"`
+}
+
+// IsDeclared reports whether the group's entry in the annotation for the desired replicas stands in for a field that the
+// user's manifest omits. The API server turns an omitted field into 0, so only the record can tell that case from a user who
+// scales a group to 0 after capmgr has shrunk it.
+func (g GroupRecord) IsDeclared(replicas int) bool {
+	if g.Replicas == nil {
+		return replicas == 0
+	}
+	return g.Declared && (replicas == 0 || replicas == *g.Replicas)
 }
 
 // RecordScaling records the time of a scale-up or scale-down.

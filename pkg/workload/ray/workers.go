@@ -94,8 +94,11 @@ func WorkersOf(rc *rayv1.RayCluster) ([]*snapshot.WorkerGroup, error) {
 		}
 		w.ChangedByOthers = wrote.Replicas != nil && *wrote.Replicas != w.Replicas
 		w.UserMaxReplicas = UserValue(w.MaxReplicas, wrote.MaxReplicas, maxima, g.GroupName)
-		w.DesiredReplicas = min(max(UserValue(w.Replicas, wrote.Replicas, desired, g.GroupName), w.MinReplicas),
-			w.UserMaxReplicas)
+		wanted := UserValue(w.Replicas, wrote.Replicas, desired, g.GroupName)
+		if n, ok := desired[g.GroupName]; ok && wrote.IsDeclared(w.Replicas) && ReplicasOwnerOf(rc) == snapshot.ReplicasOwnerCapmgr {
+			wanted = n
+		}
+		w.DesiredReplicas = min(max(wanted, w.MinReplicas), w.UserMaxReplicas)
 		out[i] = w
 	}
 	return out, checkSize(rc, out)

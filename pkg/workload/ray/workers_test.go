@@ -37,6 +37,14 @@ func TestWorkersOf(t *testing.T) {
 			map[string]string{v1alpha1.WorkersAnnotation: `{"w":{"replicas":4}}`}, limits{4, 4, 8, 8}},
 		"annotation without a change by capmgr": {group(n(2), n(1), n(8), 1),
 			map[string]string{v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{2, 2, 8, 8}},
+		"annotation instead of replicas": {group(n(0), n(1), n(8), 1),
+			map[string]string{v1alpha1.DesiredReplicasAnnotation: "w=4"}, limits{0, 4, 8, 8}},
+		"that manifest applied again without the webhook": {group(n(0), n(1), n(8), 1), map[string]string{
+			v1alpha1.WorkersAnnotation: `{"w":{"replicas":4,"declared":true}}`, v1alpha1.DesiredReplicasAnnotation: "w=4",
+		}, limits{0, 4, 8, 8}},
+		"scaled to zero by the user after capmgr": {group(n(0), n(0), n(8), 1), map[string]string{
+			v1alpha1.WorkersAnnotation: `{"w":{"replicas":2}}`, v1alpha1.DesiredReplicasAnnotation: "w=4",
+		}, limits{0, 0, 8, 8}},
 		"maxReplicas lowered by capmgr": {group(n(2), n(1), n(3), 1), map[string]string{
 			v1alpha1.WorkersAnnotation: `{"w":{"maxReplicas":3}}`, v1alpha1.DesiredMaxReplicasAnnotation: "w=8",
 		}, limits{2, 2, 3, 8}},
