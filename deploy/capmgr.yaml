@@ -975,6 +975,20 @@ spec:
     subresources:
       status: {}
 ---
+# capmgr's own pods have the highest priority that is not reserved for Kubernetes, so that no workload preempts them.
+# Unlike pods of the system classes, they wait for room instead of stopping a workload.
+apiVersion: scheduling.k8s.io/v1
+kind: PriorityClass
+metadata:
+  name: capmgr-critical
+  labels:
+    app.kubernetes.io/name: capmgr
+    app.kubernetes.io/version: "v0.1.0"
+value: 1000000000
+preemptionPolicy: Never
+globalDefault: false
+description: The pods of capmgr itself.
+---
 # The PriorityClasses of KAI Scheduler. Workloads with a priority of 100 or more are not preemptible and can only use the quota
 # of their queue.
 apiVersion: scheduling.k8s.io/v1
@@ -2031,7 +2045,7 @@ spec:
         checksum/config: 2d62dedbf98c5dc4165fb02b88dafa3d64a0e3e34a81fbc3496ec2313318b24e
     spec:
       serviceAccountName: capmgr
-      priorityClassName: system-cluster-critical
+      priorityClassName: capmgr-critical
       securityContext:
         runAsNonRoot: true
         runAsUser: 65532

@@ -146,6 +146,13 @@ func TestDeployment(t *testing.T) {
 	}
 }
 
+func TestInstallationPreemptsNothing(t *testing.T) {
+	name := object[appsv1.Deployment](t, "Deployment", "capmgr").Spec.Template.Spec.PriorityClassName
+	if policy := object[schedulingv1.PriorityClass](t, "PriorityClass", name).PreemptionPolicy; policy == nil || *policy != corev1.PreemptNever {
+		t.Errorf("the PriorityClass %s lets capmgr's pods preempt others", name)
+	}
+}
+
 // TestDefaultConfiguration checks that the chart works without any values.
 func TestDefaultConfiguration(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "config.yaml")

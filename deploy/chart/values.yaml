@@ -55,6 +55,10 @@ serviceAccount:
 nodeSelector: {}
 tolerations: []
 
+# The PriorityClass of capmgr's pods. The default never preempts other pods, so in a full cluster without an autoscaler,
+# capmgr waits for room. To let it preempt, set system-cluster-critical. An observer has no PriorityClass.
+priorityClassName: capmgr-critical
+
 # Creates the Queue `default`, which has no guaranteed GPUs and no limits. The chart's policies let every user use it.
 # Helm creates it only if it is missing. Your changes to it survive upgrades, rollbacks and the uninstallation.
 defaultQueue: true
@@ -96,6 +100,7 @@ agent:
     repository: ghcr.io/capmgr/capmgr-agent
     tag: "" # The default is the appVersion of the chart.
     digest: "" # If you set a digest such as sha256:…, the tag is ignored.
+  priorityClassName: capmgr-critical # To let the agent preempt other pods on a full node, set system-node-critical.
   runtimeClassName: "" # Set this to nvidia if NVIDIA's runtime is not the default on your nodes.
   # By default, the agent runs on nodes that have a GPU label from AWS, Karpenter or NVIDIA, or an EC2 instance type with
   # NVIDIA GPUs. A selector replaces that rule. The agent tolerates all taints.

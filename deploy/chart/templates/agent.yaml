@@ -21,7 +21,7 @@ spec:
     spec:
       serviceAccountName: capmgr-agent
       {{- if not $.Values.observeOnly }}{{/* The pods of an observer must not preempt others. */}}
-      priorityClassName: system-node-critical
+      priorityClassName: {{ .priorityClassName | default "capmgr-critical" }}
       {{- end }}
       {{- with .runtimeClassName }}
       runtimeClassName: {{ . }}

@@ -28,7 +28,7 @@ spec:
     spec:
       serviceAccountName: capmgr
       {{- if not .Values.observeOnly }}{{/* The pods of an observer must not preempt others. */}}
-      priorityClassName: system-cluster-critical
+      priorityClassName: {{ .Values.priorityClassName | default "capmgr-critical" }}
       {{- end }}
       {{- with .Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 6 }}

@@ -58,7 +58,7 @@ func (c *Cluster) unchanged() (items []string) {
 		items = append(items, plan.Count(len(c.Queues), "queue")+": "+some(c.Queues))
 	}
 	classes := slices.DeleteFunc(slices.Clone(c.PriorityClasses), func(name string) bool {
-		return strings.HasPrefix(name, "system-")
+		return strings.HasPrefix(name, "system-") || name == "capmgr-critical"
 	})
 	if len(classes) > 0 {
 		items = append(items, "priority classes: "+some(classes))
