@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -153,6 +154,7 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, mayBuy func(*sn
 		Nodes:                 nodesThatMatter(s, gangs),
 		Queues:                []*snapshot.Queue{queue},
 		DefaultPurchaseLimits: &snapshot.PurchaseLimits{},
+		Autoscaler:            askedAutoscaler(s, gangs),
 	}
 	queue.Limit.MilliGPU = 0
 	for _, g := range gangs {
@@ -170,4 +172,17 @@ func withoutLimits(s *snapshot.Snapshot, gangs []*snapshot.Gang, mayBuy func(*sn
 		}
 	}
 	return out
+}
+
+// askedAutoscaler returns the cluster's own autoscaler as if some gangs had been waiting for it for a minute. A single decision then shows
+// their purchases, which may otherwise be postponed until the autoscaler has seen their pods.
+func askedAutoscaler(s *snapshot.Snapshot, gangs []*snapshot.Gang) (asked snapshot.Autoscaler) {
+	if !s.Autoscaler.Exists() {
+		return asked
+	}
+	asked.Name, asked.ProvisionTimeout = s.Autoscaler.Name, time.Hour
+	for _, g := range gangs {
+		asked.Waits = append(asked.Waits, snapshot.AutoscalerWait{Gang: g.ID, Running: len(gang.New(g).Running), Since: s.Now.Add(-time.Minute)})
+	}
+	return asked
 }

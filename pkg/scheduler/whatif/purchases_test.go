@@ -106,3 +106,16 @@ func TestNodesForRespectsTaintsAndSelectors(t *testing.T) {
 		}
 	}
 }
+
+func TestTheAutoscalerAddsTheOtherNodes(t *testing.T) {
+	s := incidents.Crowded(1, 1, 1, 1)
+	s.Autoscaler.Name = "Karpenter"
+	waiting := waitingIn(s)
+	waiting[0].Members[0].Request.MilliCPU = 1_000_000 // The head fits no node group.
+	if nodes, suffices := whatif.NodesFor(s, waiting, s.NodeGroups[0]); nodes != 1 || !suffices {
+		t.Errorf("the worker needs %d nodes (suffices: %t), want 1", nodes, suffices)
+	}
+	if s.NodeGroups = nil; whatif.LacksNodes(s, waiting) {
+		t.Error("nodes are lacking, although the autoscaler adds all of them")
+	}
+}
