@@ -32,10 +32,22 @@ func unmanagedPods(all []waiter) finding {
 	return finding{
 		Class:  KeepsWaiting,
 		Cause:  message.Plain("capmgr's webhook did not answer when Ray pods were created"),
-		Effect: message.Plain("Their pods went to kube-scheduler and bypass the queues"),
-		Help:   message.Plain("When their work is saved, delete these pods. KubeRay then creates them again"),
+		Effect: message.Plain("Some of their pods are waiting for kube-scheduler"),
+		Help:   message.Plain("Delete these pods. KubeRay then creates them again for capmgr"),
 		Command: kubectl(ListPods(first.Namespace), "get", "pods", "-l", "ray.io/cluster="+first.Ray.Cluster.Name,
-			"--field-selector", "spec.schedulerName=default-scheduler"),
+			"--field-selector", "spec.schedulerName=default-scheduler,spec.nodeName="),
+	}
+}
+
+// failedAutoscaler reports the gangs that have waited in vain for nodes from the cluster's own autoscaler.
+func (f *finder) failedAutoscaler(all []waiter) finding {
+	first := all[0]
+	return finding{
+		Class:   KeepsWaiting,
+		Cause:   message.Format("Nodes that %s was asked for have not come", first.status.Obstacle.FailedAutoscaler),
+		Effect:  statusText(first.status, first.status.Message),
+		Help:    statusText(first.status, first.status.Advice),
+		Command: f.explainCommand(first.Gang),
 	}
 }
 

@@ -26,6 +26,10 @@ func (f *finder) checkGang(w waiter) {
 	if !waits(w.status) {
 		return
 	}
+	if w.status.Obstacle.FailedAutoscaler != "" {
+		f.wait("autoscaler", w, f.failedAutoscaler)
+		return
+	}
 	switch w.status.Reason {
 	case plan.UnmanagedPods:
 		if w.Split.Pods > 0 {

@@ -128,6 +128,8 @@ type Obstacle struct {
 	Limit QueueLimit
 	// RefusedNodeGroup is the node group that the gang would buy from if the cloud had not refused to launch its nodes.
 	RefusedNodeGroup string
+	// FailedAutoscaler names the cluster's own autoscaler if the gang has waited for its nodes in vain.
+	FailedAutoscaler string
 }
 
 // QueueLimit is the limit or quota of one resource of a queue.

@@ -82,6 +82,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	place := maxPlaces + 1
 	switch {
 	case r.Autoscaler != nil: // Nothing is known about when its nodes come.
+		if r.Autoscaler.HasFailed() {
+			s.Obstacle.FailedAutoscaler = x.Snapshot.Autoscaler.Name
+		}
 		x.addNodeGroups(g, r, &s)
 	case !r.Holds && r.WaitsForCapacity():
 		place = x.placeOf(g)
