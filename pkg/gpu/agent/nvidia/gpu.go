@@ -114,30 +114,3 @@ func (g *gpu) updateSlowdown(device nvml.Device) {
 	}
 	g.slowSince, g.Slowdown = time.Time{}, ""
 }
-
-// findActivePods records which pods have used the GPU since the last reading. If the GPU does not report usage per process, as with
-// MIG, every pod with a process on it counts as active.
-func (m *Monitor) findActivePods(g *gpu, device nvml.Device) {
-	var pids []uint32
-	samples, result := device.GetProcessUtilization(g.seenUsage)
-	switch result {
-	case nvml.SUCCESS:
-		for _, s := range samples {
-			if s.SmUtil > 0 || s.MemUtil > 0 || s.EncUtil > 0 || s.DecUtil > 0 {
-				pids = append(pids, s.Pid)
-			}
-			g.seenUsage = max(g.seenUsage, s.TimeStamp)
-		}
-	case nvml.ERROR_NOT_FOUND: // No process has used the GPU.
-	default:
-		processes, _ := device.GetComputeRunningProcesses()
-		for _, p := range processes {
-			pids = append(pids, p.Pid)
-		}
-	}
-	for _, pid := range pids {
-		if uid := m.podOf(pid); uid != "" {
-			m.active[uid] = time.Now()
-		}
-	}
-}

@@ -38,6 +38,8 @@ type Monitor struct {
 	bootID string
 	gpus   []*gpu                  // This has every GPU that was found since the node booted.
 	active map[types.UID]time.Time // This is when each pod last used a GPU.
+	gap    error                   // This is why the use of a GPU last could not be observed.
+	gapAt  time.Time
 
 	driverVersion    string
 	driverErrorSince *metav1.Time
@@ -129,6 +131,7 @@ func (m *Monitor) read() v1alpha1.GPUNodeReport {
 	for _, g := range report.GPUs {
 		report.Problem = cmp.Or(report.Problem, g.Problem)
 	}
+	report.Problem = cmp.Or(report.Problem, m.unknownUse())
 	return report
 }
 
@@ -151,6 +154,7 @@ func (m *Monitor) readGPUs() error {
 		uuid, err := m.readGPU(index)
 		if err != nil {
 			lost = err.Error()
+			m.recordGap(err)
 			m.log.Warn("Failed to read a GPU", "index", index, "err", err)
 		}
 		found[uuid] = true

@@ -45,6 +45,7 @@ type device struct {
 	slow    uint64      // slow holds the reasons for a reduced speed.
 	working []uint32    // working lists the processes that use the device.
 	samples nvml.Return // samples is the result of asking for the usage per process.
+	listing nvml.Return // listing is the result of asking for the processes.
 
 	action *nvml.DeviceGpuRecoveryAction // action is nil if the driver is too old to report it.
 }
@@ -58,12 +59,20 @@ func newNode(gpus int) *node {
 	return n
 }
 
+// endedProcess is the ID of a process whose pod cannot be found.
+const endedProcess = 404
+
 // run runs a monitor for some time.
 func (n *node) run(t *testing.T, last *v1alpha1.GPUNodeReport, d time.Duration) v1alpha1.GPUNodeReport {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), d)
 	defer cancel()
-	podOf := func(pid uint32) types.UID { return types.UID(fmt.Sprintf("pod-%d", pid)) }
+	podOf := func(pid uint32) types.UID {
+		if pid == endedProcess {
+			return ""
+		}
+		return types.UID(fmt.Sprintf("pod-%d", pid))
+	}
 	New(n.library(), "boot-1", last, podOf, slog.New(slog.DiscardHandler)).Run(ctx, func(r v1alpha1.GPUNodeReport) {
 		n.reports = append(n.reports, r)
 	})
@@ -159,6 +168,9 @@ func (d *device) handle(index int) nvml.Device {
 			return append(samples, nvml.ProcessUtilizationSample{Pid: 99}), d.samples
 		},
 		GetComputeRunningProcessesFunc: func() ([]nvml.ProcessInfo, nvml.Return) {
+			if d.listing != nvml.SUCCESS {
+				return nil, d.listing
+			}
 			return []nvml.ProcessInfo{{Pid: 99}}, nvml.SUCCESS
 		},
 	}
@@ -375,6 +387,36 @@ func TestActivePods(t *testing.T) {
 				n := &node{gpus: []*device{&tt.gpu}, changes: tt.changes}
 				if got := n.run(t, nil, 12*time.Minute).ActivePods; !slices.Equal(got, tt.want) {
 					t.Errorf("got %q, want %q", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
+func TestUnknownUse(t *testing.T) {
+	repair := func(n *node) { n.gpus[0].samples = nvml.SUCCESS }
+	for name, tt := range map[string]struct {
+		gpu     device
+		changes []change
+		unknown bool
+	}{
+		"in use":                   {device{working: []uint32{7}}, nil, false},
+		"not in use":               {device{samples: nvml.ERROR_NOT_FOUND}, nil, false},
+		"MIG without privileges":   {device{samples: nvml.ERROR_NOT_SUPPORTED, listing: nvml.ERROR_NO_PERMISSION}, nil, true},
+		"a process without a pod":  {device{working: []uint32{endedProcess}}, nil, true},
+		"the GPU cannot be opened": {device{err: nvml.ERROR_NO_PERMISSION}, nil, true},
+		"a recent error":           {device{samples: nvml.ERROR_UNKNOWN}, []change{{5 * time.Minute, repair}}, true},
+		"an error long ago":        {device{samples: nvml.ERROR_UNKNOWN}, []change{{time.Minute, repair}}, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := &node{gpus: []*device{&tt.gpu}, changes: tt.changes}
+				got := n.run(t, nil, 12*time.Minute)
+				if strings.Contains(got.Problem, "is unknown") != tt.unknown {
+					t.Errorf("got the problem %q, want the use to be unknown: %t", got.Problem, tt.unknown)
+				}
+				if got.DriverError != "" || len(got.GPUs) > 0 && got.GPUs[0].Problem != "" {
+					t.Errorf("the node is reported as unhealthy: %+v", got)
 				}
 			})
 		})
