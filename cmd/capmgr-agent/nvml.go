@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"os"
@@ -26,17 +27,21 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 		return fmt.Errorf("identify the boot of the node: %w", err)
 	}
 	last, err := r.lastReport(ctx)
-	if err != nil { // This happens only when the context has ended, which is a normal shutdown.
-		return nil //nolint:nilerr // see above
+	if errors.Is(err, context.Canceled) { // This is a normal shutdown.
+		return nil
+	}
+	if err != nil {
+		return err
 	}
 	podOf := func(pid uint32) types.UID { return nvidia.PodOf(proc, pid) }
 	nvidia.New(nvml.New(), strings.TrimSpace(string(bootID)), last, podOf, log).Run(ctx, r.report)
 	return nil
 }
 
-// lastReport returns the report that is stored on the GPUNode, or nil if there is none. It retries until the API server answers, and fails only
-// if the context ends. It must be called before the first new report is written.
+// lastReport returns the report that is stored on the GPUNode, or nil if there is none. It retries for up to giveUpAfter.
+// It must be called before the first new report is written.
 func (r *reporter) lastReport(ctx context.Context) (*v1alpha1.GPUNodeReport, error) {
+	firstAttempt := time.Now()
 	for {
 		object := &v1alpha1.GPUNode{}
 		err := r.client.Get(ctx, client.ObjectKey{Name: r.node}, object)
@@ -45,6 +50,8 @@ func (r *reporter) lastReport(ctx context.Context) (*v1alpha1.GPUNodeReport, err
 			return &object.GPUNodeReport, nil
 		case apierrors.IsNotFound(err):
 			return nil, nil
+		case time.Since(firstAttempt) >= giveUpAfter:
+			return nil, fmt.Errorf("read GPUNode %s within %s: %w", r.node, giveUpAfter, err)
 		}
 		r.log.Error("Failed to read the last report; will retry", "err", err)
 		select {

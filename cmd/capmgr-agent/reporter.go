@@ -17,8 +17,15 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// retryInterval is the time between two attempts to reach the API server.
-const retryInterval = 10 * time.Second
+const (
+	// retryInterval is the time between two attempts to reach the API server.
+	retryInterval = 10 * time.Second
+	// requestTimeout limits each of these attempts.
+	requestTimeout = 30 * time.Second
+	// giveUpAfter is how long the attempts may fail before the agent exits. The manager trusts the stored report while the agent's pod
+	// is ready, so the pod must fail before an outdated report can make working GPUs count as unused, which takes ten minutes.
+	giveUpAfter = 5 * time.Minute
+)
 
 // reporter writes the report about the GPUs to the node's GPUNode object whenever the report changes.
 type reporter struct {
@@ -36,7 +43,7 @@ func newReporter(kubeconfig, node string, log *slog.Logger) (*reporter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
-	config.UserAgent = "capmgr-agent"
+	config.UserAgent, config.Timeout = "capmgr-agent", requestTimeout
 	scheme := runtime.NewScheme()
 	for _, add := range []func(*runtime.Scheme) error{corev1.AddToScheme, v1alpha1.AddToScheme} {
 		if err := add(scheme); err != nil {
@@ -60,10 +67,11 @@ func (r *reporter) report(report v1alpha1.GPUNodeReport) {
 	r.reports <- report
 }
 
-// run writes the reports until the context ends.
+// run writes the reports until the context ends, or until writing has failed for giveUpAfter.
 func (r *reporter) run(ctx context.Context) error {
 	var latest v1alpha1.GPUNodeReport
 	var retry <-chan time.Time
+	var firstAttempt time.Time
 	for {
 		select {
 		case latest = <-r.reports:
@@ -71,8 +79,15 @@ func (r *reporter) run(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		}
-		retry = nil
-		if err := r.write(ctx, latest); err != nil && ctx.Err() == nil {
+		if retry == nil {
+			firstAttempt = time.Now()
+		}
+		switch err := r.write(ctx, latest); {
+		case err == nil || ctx.Err() != nil:
+			retry = nil
+		case time.Since(firstAttempt) >= giveUpAfter:
+			return fmt.Errorf("report the GPUs within %s: %w", giveUpAfter, err)
+		default:
 			r.log.Error("Failed to report the GPUs; will retry", "err", err)
 			retry = time.After(retryInterval)
 		}
