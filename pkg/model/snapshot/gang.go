@@ -337,6 +337,8 @@ type Pod struct {
 	Node    string    // Node is the node to which the pod is bound. It is empty while the pod is pending.
 	Started time.Time // Started is when the pod was bound or began to run. It is zero while the pod is pending.
 
+	// GPUsInUse is true if the pod has recently been seen to use its GPUs. False is no evidence of the opposite; see GPUUse.
+	GPUsInUse bool
 	// GPUsUnusedSince is when the pod's processes stopped using its GPUs. It is zero if they use them, or if that is unknown.
 	GPUsUnusedSince time.Time
 

@@ -98,6 +98,10 @@ type RayStatus struct {
 	HasWork bool
 	// HeadBusySince is when the head stopped being idle. It is zero if the head is idle, or was never seen idle.
 	HeadBusySince time.Time
+	// Drivers says whether a user's program, such as a notebook, is connected. Ray calls a node idle even while a driver works on it.
+	Drivers Use
+	// LastDriverEnded is when such a program last disconnected. It is zero if none has.
+	LastDriverEnded time.Time
 
 	UnreachableSince time.Time // UnreachableSince is zero while the head answers.
 	Error            string    // Error says why the head does not answer. It is empty while the head answers.
@@ -109,6 +113,7 @@ type RayNode struct {
 	ID        string    // ID is Ray's ID of the node, in hexadecimal.
 	IdleSince time.Time // IdleSince is zero while something runs on the node.
 	Requested bool      // Requested is true if the program has asked for the node's resources with request_resources.
+	HasDriver bool      // HasDriver is true if the driver of a user's program runs on the node. That does not affect IdleSince.
 	Draining  bool      // Draining is true if the node accepts no more work, and will exit when it is idle.
 }
 

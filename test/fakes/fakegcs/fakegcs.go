@@ -28,12 +28,13 @@ type Server struct {
 	mu      sync.Mutex
 	reply   *autoscalerpb.GetClusterStatusReply
 	values  map[string]string // values is the key-value store.
+	jobs    *autoscalerpb.GetAllJobInfoReply
 	token   string
 	passive int           // how many more calls are refused
 	slow    bool          // calls are not answered
 	dead    bool          // connections are refused
 	busy    func() bool   // busy is called at the moment of an idle drain.
-	calls   int           // calls does not count reads of the key-value store.
+	calls   int           // calls does not count reads of the key-value store or of the jobs.
 	dials   int           // dials counts the accepted connections.
 	drains  []DrainedNode // drains has the accepted requests.
 }
@@ -46,6 +47,7 @@ func Start(opts ...grpc.ServerOption) *Server {
 	s := &Server{
 		listener: bufconn.Listen(1 << 20),
 		reply:    &autoscalerpb.GetClusterStatusReply{},
+		jobs:     &autoscalerpb.GetAllJobInfoReply{},
 		values:   map[string]string{},
 		busy:     func() bool { return false },
 	}
@@ -53,6 +55,8 @@ func Start(opts ...grpc.ServerOption) *Server {
 	autoscalerpb.RegisterAutoscalerStateServiceServer(s.server, s)
 	s.server.RegisterService(&grpc.ServiceDesc{ServiceName: "ray.rpc.InternalKVGcsService",
 		Methods: []grpc.MethodDesc{{MethodName: "InternalKVGet", Handler: s.getValue}}}, nil)
+	s.server.RegisterService(&grpc.ServiceDesc{ServiceName: "ray.rpc.JobInfoGcsService",
+		Methods: []grpc.MethodDesc{{MethodName: "GetAllJobInfo", Handler: s.getJobs}}}, nil)
 	go func() { _ = s.server.Serve(s.listener) }()
 	return s
 }
@@ -78,6 +82,9 @@ func (s *Server) Dial(ctx context.Context, _ string) (net.Conn, error) {
 func (s *Server) Answer(state *autoscalerpb.ClusterResourceState) {
 	s.set(func() { s.reply = &autoscalerpb.GetClusterStatusReply{ClusterResourceState: state} })
 }
+
+// AnswerJobs sets the response of GetAllJobInfo. As in Ray, a driver does not change the status of its node.
+func (s *Server) AnswerJobs(reply *autoscalerpb.GetAllJobInfoReply) { s.set(func() { s.jobs = reply }) }
 
 // Store sets a value of the key-value store.
 func (s *Server) Store(key, value string) { s.set(func() { s.values[key] = value }) }
@@ -119,7 +126,8 @@ func (s *Server) set(change func()) {
 // gate intercepts all calls.
 func (s *Server) gate(ctx context.Context, in any, _ *grpc.UnaryServerInfo, next grpc.UnaryHandler) (any, error) {
 	s.mu.Lock()
-	if _, readsValue := in.(*autoscalerpb.InternalKVGetRequest); !readsValue {
+	switch in.(type) {
+	case *autoscalerpb.GetClusterStatusRequest, *autoscalerpb.DrainNodeRequest:
 		s.calls++
 	}
 	slow, token := s.slow, s.token
@@ -165,6 +173,23 @@ func (s *Server) getValue(
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		return &autoscalerpb.InternalKVGetReply{Value: []byte(s.values[string(in.GetKey())])}, nil
+	})
+}
+
+// getJobs handles GetAllJobInfo.
+//
+//nolint:revive // the order of the parameters is gRPC's
+func (s *Server) getJobs(
+	_ any, ctx context.Context, decode func(any) error, intercept grpc.UnaryServerInterceptor,
+) (any, error) {
+	in := &autoscalerpb.GetAllJobInfoRequest{}
+	if err := decode(in); err != nil {
+		return nil, err
+	}
+	return intercept(ctx, in, nil, func(context.Context, any) (any, error) {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+		return proto.CloneOf(s.jobs), nil
 	})
 }
 

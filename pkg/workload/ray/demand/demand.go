@@ -24,6 +24,21 @@ type State struct {
 	// Minimum is what a program has asked for with request_resources, as Ray Data and Ray Train do. These bundles have to fit on the
 	// nodes, regardless of what runs there.
 	Minimum []Request
+
+	Drivers Drivers `json:",omitzero"`
+}
+
+// Drivers describes the programs of users that are connected to a cluster. Ray calls a node idle even while a driver works on it.
+type Drivers struct {
+	Use       snapshot.Use // It is InUse if any driver is connected.
+	Nodes     []string     // These are the IDs of the nodes on which drivers were last seen.
+	LastEnded time.Time    // This is when a driver last disconnected, by the clock of the head.
+}
+
+// RunOn reports whether a driver runs on the node with an ID.
+func (d Drivers) RunOn(node string) bool {
+	_, found := slices.BinarySearch(d.Nodes, node)
+	return found
 }
 
 // Size counts the nodes, requests and bundles, together with their custom resources and selectors. It is a measure of the work that
@@ -40,7 +55,7 @@ func (s *State) Size() (n int) {
 	for _, node := range s.Nodes {
 		n += node.Total.size() + node.Free.size()
 	}
-	return n
+	return n + len(s.Drivers.Nodes)
 }
 
 // Shape is a set of Ray's logical resources, which a task, actor or bundle requests or a node declares. These may differ from the

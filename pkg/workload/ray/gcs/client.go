@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -33,10 +34,11 @@ type Dialer func(ctx context.Context, address string) (net.Conn, error)
 
 // Client calls one head over one connection, which is opened with the first call.
 type Client struct {
-	target  Target
-	timeout time.Duration
-	conn    *grpc.ClientConn
-	api     autoscalerpb.AutoscalerStateServiceClient
+	target      Target
+	timeout     time.Duration
+	conn        *grpc.ClientConn
+	api         autoscalerpb.AutoscalerStateServiceClient
+	lastDrivers atomic.Pointer[driversAnswer]
 }
 
 // passiveRetryInterval is the time between two calls to a passive head, which is about to be promoted.
@@ -74,9 +76,9 @@ func NewClient(t Target, dial Dialer, timeout time.Duration) (*Client, error) {
 // Close closes the connection and cancels running calls.
 func (c *Client) Close() error { return c.conn.Close() }
 
-// Status returns the cluster's resource demand and the state of its nodes.
+// Status returns the cluster's resource demand, the state of its nodes, and its drivers.
 func (c *Client) Status(ctx context.Context) (demand.State, error) {
-	ctx, cancel := context.WithTimeout(ctx, c.timeout) // Both calls share one timeout.
+	ctx, cancel := context.WithTimeout(ctx, c.timeout) // All calls share one timeout.
 	defer cancel()
 	reply, err := call(ctx, c, c.api.GetClusterStatus, &autoscalerpb.GetClusterStatusRequest{})
 	if err != nil {
@@ -90,6 +92,7 @@ func (c *Client) Status(ctx context.Context) (demand.State, error) {
 	if err != nil {
 		return demand.State{}, fmt.Errorf("get requested resources from Ray head of %s: %w", c.target.Name, err)
 	}
+	state.Drivers = c.drivers(ctx, state.HasWork())
 	if size := state.Size(); size > maxStateSize {
 		return demand.State{}, fmt.Errorf("get cluster status from Ray head of %s: %w",
 			c.target.Name, ErrAnswerTooLarge)

@@ -1205,6 +1205,318 @@ func (x *InternalKVGetReply) GetValue() []byte {
 	return nil
 }
 
+// GetAllJobInfoRequest asks for all drivers that have ever connected. In Ray, it is in the package
+// ray.rpc, with the service JobInfoGcsService.
+type GetAllJobInfoRequest struct {
+	state                      protoimpl.MessageState `protogen:"open.v1"`
+	SkipSubmissionJobInfoField bool                   `protobuf:"varint,3,opt,name=skip_submission_job_info_field,json=skipSubmissionJobInfoField,proto3" json:"skip_submission_job_info_field,omitempty"`
+	SkipIsRunningTasksField    bool                   `protobuf:"varint,4,opt,name=skip_is_running_tasks_field,json=skipIsRunningTasksField,proto3" json:"skip_is_running_tasks_field,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
+}
+
+func (x *GetAllJobInfoRequest) Reset() {
+	*x = GetAllJobInfoRequest{}
+	mi := &file_autoscaler_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetAllJobInfoRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetAllJobInfoRequest) ProtoMessage() {}
+
+func (x *GetAllJobInfoRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetAllJobInfoRequest.ProtoReflect.Descriptor instead.
+func (*GetAllJobInfoRequest) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *GetAllJobInfoRequest) GetSkipSubmissionJobInfoField() bool {
+	if x != nil {
+		return x.SkipSubmissionJobInfoField
+	}
+	return false
+}
+
+func (x *GetAllJobInfoRequest) GetSkipIsRunningTasksField() bool {
+	if x != nil {
+		return x.SkipIsRunningTasksField
+	}
+	return false
+}
+
+// GetAllJobInfoReply lists the jobs in no particular order.
+type GetAllJobInfoReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Status        *GcsStatus             `protobuf:"bytes,1,opt,name=status,proto3" json:"status,omitempty"`
+	JobInfoList   []*JobTableData        `protobuf:"bytes,2,rep,name=job_info_list,json=jobInfoList,proto3" json:"job_info_list,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetAllJobInfoReply) Reset() {
+	*x = GetAllJobInfoReply{}
+	mi := &file_autoscaler_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetAllJobInfoReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetAllJobInfoReply) ProtoMessage() {}
+
+func (x *GetAllJobInfoReply) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetAllJobInfoReply.ProtoReflect.Descriptor instead.
+func (*GetAllJobInfoReply) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *GetAllJobInfoReply) GetStatus() *GcsStatus {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
+func (x *GetAllJobInfoReply) GetJobInfoList() []*JobTableData {
+	if x != nil {
+		return x.JobInfoList
+	}
+	return nil
+}
+
+// GcsStatus reports an error in a call that has succeeded for gRPC. The code 0 means success.
+type GcsStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Code          int32                  `protobuf:"varint,1,opt,name=code,proto3" json:"code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GcsStatus) Reset() {
+	*x = GcsStatus{}
+	mi := &file_autoscaler_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GcsStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GcsStatus) ProtoMessage() {}
+
+func (x *GcsStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GcsStatus.ProtoReflect.Descriptor instead.
+func (*GcsStatus) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *GcsStatus) GetCode() int32 {
+	if x != nil {
+		return x.Code
+	}
+	return 0
+}
+
+// JobTableData describes one driver.
+type JobTableData struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	IsDead bool                   `protobuf:"varint,2,opt,name=is_dead,json=isDead,proto3" json:"is_dead,omitempty"`
+	Config *JobConfig             `protobuf:"bytes,6,opt,name=config,proto3" json:"config,omitempty"`
+	// The time is in milliseconds since 1970. Ray declares it as uint64, which has the same encoding.
+	EndTime       int64    `protobuf:"varint,8,opt,name=end_time,json=endTime,proto3" json:"end_time,omitempty"`
+	DriverAddress *Address `protobuf:"bytes,12,opt,name=driver_address,json=driverAddress,proto3" json:"driver_address,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobTableData) Reset() {
+	*x = JobTableData{}
+	mi := &file_autoscaler_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobTableData) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobTableData) ProtoMessage() {}
+
+func (x *JobTableData) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobTableData.ProtoReflect.Descriptor instead.
+func (*JobTableData) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *JobTableData) GetIsDead() bool {
+	if x != nil {
+		return x.IsDead
+	}
+	return false
+}
+
+func (x *JobTableData) GetConfig() *JobConfig {
+	if x != nil {
+		return x.Config
+	}
+	return nil
+}
+
+func (x *JobTableData) GetEndTime() int64 {
+	if x != nil {
+		return x.EndTime
+	}
+	return 0
+}
+
+func (x *JobTableData) GetDriverAddress() *Address {
+	if x != nil {
+		return x.DriverAddress
+	}
+	return nil
+}
+
+// JobConfig is what a driver has passed to ray.init.
+type JobConfig struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	RayNamespace  string                 `protobuf:"bytes,5,opt,name=ray_namespace,json=rayNamespace,proto3" json:"ray_namespace,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobConfig) Reset() {
+	*x = JobConfig{}
+	mi := &file_autoscaler_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobConfig) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobConfig) ProtoMessage() {}
+
+func (x *JobConfig) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobConfig.ProtoReflect.Descriptor instead.
+func (*JobConfig) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *JobConfig) GetRayNamespace() string {
+	if x != nil {
+		return x.RayNamespace
+	}
+	return ""
+}
+
+// Address says where a process runs.
+type Address struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	NodeId        []byte                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Address) Reset() {
+	*x = Address{}
+	mi := &file_autoscaler_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Address) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Address) ProtoMessage() {}
+
+func (x *Address) ProtoReflect() protoreflect.Message {
+	mi := &file_autoscaler_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Address.ProtoReflect.Descriptor instead.
+func (*Address) Descriptor() ([]byte, []int) {
+	return file_autoscaler_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Address) GetNodeId() []byte {
+	if x != nil {
+		return x.NodeId
+	}
+	return nil
+}
+
 var File_autoscaler_proto protoreflect.FileDescriptor
 
 const file_autoscaler_proto_rawDesc = "" +
@@ -1290,7 +1602,24 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x14InternalKVGetRequest\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\"*\n" +
 	"\x12InternalKVGetReply\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value*i\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\"\x98\x01\n" +
+	"\x14GetAllJobInfoRequest\x12B\n" +
+	"\x1eskip_submission_job_info_field\x18\x03 \x01(\bR\x1askipSubmissionJobInfoField\x12<\n" +
+	"\x1bskip_is_running_tasks_field\x18\x04 \x01(\bR\x17skipIsRunningTasksField\"\x91\x01\n" +
+	"\x12GetAllJobInfoReply\x125\n" +
+	"\x06status\x18\x01 \x01(\v2\x1d.ray.rpc.autoscaler.GcsStatusR\x06status\x12D\n" +
+	"\rjob_info_list\x18\x02 \x03(\v2 .ray.rpc.autoscaler.JobTableDataR\vjobInfoList\"\x1f\n" +
+	"\tGcsStatus\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\x05R\x04code\"\xbd\x01\n" +
+	"\fJobTableData\x12\x17\n" +
+	"\ais_dead\x18\x02 \x01(\bR\x06isDead\x125\n" +
+	"\x06config\x18\x06 \x01(\v2\x1d.ray.rpc.autoscaler.JobConfigR\x06config\x12\x19\n" +
+	"\bend_time\x18\b \x01(\x03R\aendTime\x12B\n" +
+	"\x0edriver_address\x18\f \x01(\v2\x1b.ray.rpc.autoscaler.AddressR\rdriverAddress\"0\n" +
+	"\tJobConfig\x12#\n" +
+	"\rray_namespace\x18\x05 \x01(\tR\frayNamespace\"\"\n" +
+	"\aAddress\x12\x17\n" +
+	"\anode_id\x18\x01 \x01(\fR\x06nodeId*i\n" +
 	"\x15LabelSelectorOperator\x12\x1e\n" +
 	"\x1aLABEL_OPERATOR_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11LABEL_OPERATOR_IN\x10\x01\x12\x19\n" +
@@ -1323,7 +1652,7 @@ func file_autoscaler_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaler_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_autoscaler_proto_goTypes = []any{
 	(LabelSelectorOperator)(0),        // 0: ray.rpc.autoscaler.LabelSelectorOperator
 	(NodeStatus)(0),                   // 1: ray.rpc.autoscaler.NodeStatus
@@ -1346,17 +1675,23 @@ var file_autoscaler_proto_goTypes = []any{
 	(*DrainNodeReply)(nil),            // 18: ray.rpc.autoscaler.DrainNodeReply
 	(*InternalKVGetRequest)(nil),      // 19: ray.rpc.autoscaler.InternalKVGetRequest
 	(*InternalKVGetReply)(nil),        // 20: ray.rpc.autoscaler.InternalKVGetReply
-	nil,                               // 21: ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
-	nil,                               // 22: ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
-	nil,                               // 23: ray.rpc.autoscaler.NodeState.TotalResourcesEntry
-	nil,                               // 24: ray.rpc.autoscaler.NodeState.LabelsEntry
+	(*GetAllJobInfoRequest)(nil),      // 21: ray.rpc.autoscaler.GetAllJobInfoRequest
+	(*GetAllJobInfoReply)(nil),        // 22: ray.rpc.autoscaler.GetAllJobInfoReply
+	(*GcsStatus)(nil),                 // 23: ray.rpc.autoscaler.GcsStatus
+	(*JobTableData)(nil),              // 24: ray.rpc.autoscaler.JobTableData
+	(*JobConfig)(nil),                 // 25: ray.rpc.autoscaler.JobConfig
+	(*Address)(nil),                   // 26: ray.rpc.autoscaler.Address
+	nil,                               // 27: ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
+	nil,                               // 28: ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
+	nil,                               // 29: ray.rpc.autoscaler.NodeState.TotalResourcesEntry
+	nil,                               // 30: ray.rpc.autoscaler.NodeState.LabelsEntry
 }
 var file_autoscaler_proto_depIdxs = []int32{
 	3,  // 0: ray.rpc.autoscaler.PlacementConstraint.anti_affinity:type_name -> ray.rpc.autoscaler.AntiAffinityConstraint
 	4,  // 1: ray.rpc.autoscaler.PlacementConstraint.affinity:type_name -> ray.rpc.autoscaler.AffinityConstraint
 	0,  // 2: ray.rpc.autoscaler.LabelSelectorConstraint.operator:type_name -> ray.rpc.autoscaler.LabelSelectorOperator
 	6,  // 3: ray.rpc.autoscaler.LabelSelector.label_constraints:type_name -> ray.rpc.autoscaler.LabelSelectorConstraint
-	21, // 4: ray.rpc.autoscaler.ResourceRequest.resources_bundle:type_name -> ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
+	27, // 4: ray.rpc.autoscaler.ResourceRequest.resources_bundle:type_name -> ray.rpc.autoscaler.ResourceRequest.ResourcesBundleEntry
 	5,  // 5: ray.rpc.autoscaler.ResourceRequest.placement_constraints:type_name -> ray.rpc.autoscaler.PlacementConstraint
 	7,  // 6: ray.rpc.autoscaler.ResourceRequest.label_selectors:type_name -> ray.rpc.autoscaler.LabelSelector
 	8,  // 7: ray.rpc.autoscaler.ResourceRequestByCount.request:type_name -> ray.rpc.autoscaler.ResourceRequest
@@ -1364,25 +1699,29 @@ var file_autoscaler_proto_depIdxs = []int32{
 	8,  // 9: ray.rpc.autoscaler.GangResourceRequest.requests:type_name -> ray.rpc.autoscaler.ResourceRequest
 	10, // 10: ray.rpc.autoscaler.GangResourceRequest.bundle_selectors:type_name -> ray.rpc.autoscaler.BundleSelector
 	9,  // 11: ray.rpc.autoscaler.ClusterResourceConstraint.resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequestByCount
-	22, // 12: ray.rpc.autoscaler.NodeState.available_resources:type_name -> ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
-	23, // 13: ray.rpc.autoscaler.NodeState.total_resources:type_name -> ray.rpc.autoscaler.NodeState.TotalResourcesEntry
+	28, // 12: ray.rpc.autoscaler.NodeState.available_resources:type_name -> ray.rpc.autoscaler.NodeState.AvailableResourcesEntry
+	29, // 13: ray.rpc.autoscaler.NodeState.total_resources:type_name -> ray.rpc.autoscaler.NodeState.TotalResourcesEntry
 	1,  // 14: ray.rpc.autoscaler.NodeState.status:type_name -> ray.rpc.autoscaler.NodeStatus
-	24, // 15: ray.rpc.autoscaler.NodeState.labels:type_name -> ray.rpc.autoscaler.NodeState.LabelsEntry
+	30, // 15: ray.rpc.autoscaler.NodeState.labels:type_name -> ray.rpc.autoscaler.NodeState.LabelsEntry
 	13, // 16: ray.rpc.autoscaler.ClusterResourceState.node_states:type_name -> ray.rpc.autoscaler.NodeState
 	9,  // 17: ray.rpc.autoscaler.ClusterResourceState.pending_resource_requests:type_name -> ray.rpc.autoscaler.ResourceRequestByCount
 	11, // 18: ray.rpc.autoscaler.ClusterResourceState.pending_gang_resource_requests:type_name -> ray.rpc.autoscaler.GangResourceRequest
 	12, // 19: ray.rpc.autoscaler.ClusterResourceState.cluster_resource_constraints:type_name -> ray.rpc.autoscaler.ClusterResourceConstraint
 	14, // 20: ray.rpc.autoscaler.GetClusterStatusReply.cluster_resource_state:type_name -> ray.rpc.autoscaler.ClusterResourceState
 	2,  // 21: ray.rpc.autoscaler.DrainNodeRequest.reason:type_name -> ray.rpc.autoscaler.DrainNodeReason
-	15, // 22: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
-	17, // 23: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
-	16, // 24: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
-	18, // 25: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
-	24, // [24:26] is the sub-list for method output_type
-	22, // [22:24] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	23, // 22: ray.rpc.autoscaler.GetAllJobInfoReply.status:type_name -> ray.rpc.autoscaler.GcsStatus
+	24, // 23: ray.rpc.autoscaler.GetAllJobInfoReply.job_info_list:type_name -> ray.rpc.autoscaler.JobTableData
+	25, // 24: ray.rpc.autoscaler.JobTableData.config:type_name -> ray.rpc.autoscaler.JobConfig
+	26, // 25: ray.rpc.autoscaler.JobTableData.driver_address:type_name -> ray.rpc.autoscaler.Address
+	15, // 26: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
+	17, // 27: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
+	16, // 28: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
+	18, // 29: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
+	28, // [28:30] is the sub-list for method output_type
+	26, // [26:28] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_autoscaler_proto_init() }
@@ -1396,7 +1735,7 @@ func file_autoscaler_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaler_proto_rawDesc), len(file_autoscaler_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   22,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
