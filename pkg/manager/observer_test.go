@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/pkg/workload/ray/demand"
@@ -32,6 +33,17 @@ func idleRayCluster(t *testing.T, config *v1alpha1.Config, owners ...metav1.Owne
 		Status:     corev1.NodeStatus{Allocatable: gpu},
 	}, false)
 	cache.GPUNodes().OnAdd(&v1alpha1.GPUNode{ObjectMeta: metav1.ObjectMeta{Name: "n"}}, false)
+	cache.Owners(state.DaemonSet).OnAdd(&metav1.PartialObjectMetadata{
+		ObjectMeta: metav1.ObjectMeta{Namespace: config.LeaderElection.Namespace, UID: "agents"},
+	}, false)
+	cache.Pods().OnAdd(&corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: config.LeaderElection.Namespace, UID: "agent", Labels: map[string]string{"app.kubernetes.io/name": "capmgr-agent"},
+			OwnerReferences: []metav1.OwnerReference{{Kind: state.DaemonSet, UID: "agents", Controller: new(true)}},
+		},
+		Spec:   corev1.PodSpec{NodeName: "n"},
+		Status: corev1.PodStatus{Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}},
+	}, false)
 
 	spec := corev1.PodSpec{SchedulerName: "volcano", Containers: []corev1.Container{
 		{Name: "ray", Resources: corev1.ResourceRequirements{Requests: gpu, Limits: gpu}},
@@ -68,7 +80,7 @@ func TestObserverReportsWhatTheIdlePolicyWouldSave(t *testing.T) {
 		now := observedSince.Add(passed)
 		cache.SetHeadStatus("notebook", gcs.HeadStatus{At: now, State: demand.State{Nodes: []demand.Node{
 			{ID: "head", Pod: "head", Group: ray.HeadGroup, Status: demand.Idle, IdleFor: passed},
-		}}})
+		}, Drivers: demand.Drivers{Use: snapshot.NotInUse}}})
 		cache.Prune(now)
 		accountant.Observe(cache.Snapshot(), nil)
 	}

@@ -98,7 +98,7 @@ func WantedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) int
 	case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 		return max(gang.LeastReplicas(grp), grp.Workers.UserMaxReplicas)
 	case isIdle(g, now):
-		return gang.LeastReplicas(grp)
+		return IdleReplicas(g, grp)
 	}
 	return demandedReplicas(g, grp, now)
 }

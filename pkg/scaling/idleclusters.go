@@ -1,6 +1,7 @@
 package scaling
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -14,9 +15,21 @@ func isIdle(g *snapshot.Gang, now time.Time) bool {
 	return g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused && now.Sub(since) >= g.Ray.IdleTimeout
 }
 
+// IdleReplicas returns how many replicas a worker group keeps while its cluster is idle. That is its minimum, unless drivers run on more
+// replicas than that.
+func IdleReplicas(g *snapshot.Gang, grp *snapshot.Subgroup) int {
+	withDrivers := 0
+	for _, r := range replicasOf(g, grp.Name) {
+		if r.runs() && slices.ContainsFunc(r, (*snapshot.Pod).HasDriver) {
+			withDrivers++
+		}
+	}
+	return max(gang.LeastReplicas(grp), min(withDrivers, grp.Workers.Replicas))
+}
+
 // StaysIdle reports whether a Ray cluster should get no more workers, because its queue's idle policy would only take them back.
 //
-// It relies on Ray's view alone, and not on the observed use of the GPUs. That is safe because withholding workers destroys nothing. It is
+// Ray's word is enough, even if the GPUs are not known to be unused. That is safe because withholding workers destroys nothing. It is
 // also necessary, because the GPUs can no longer be observed once the workers are gone.
 func StaysIdle(g *snapshot.Gang, policy snapshot.IdlePolicy, now time.Time) bool {
 	if policy.Action == snapshot.ReportIdle || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
@@ -73,13 +86,13 @@ func IdlePolicyOf(s *snapshot.Snapshot, g *snapshot.Gang) snapshot.IdlePolicy {
 }
 
 // idleSuspensionAt returns when an idle gang is suspended, either by its own idle timeout or by its queue's policy. It returns zero if
-// neither applies. Both require the head to be idle, because a suspension destroys whatever runs there.
+// neither applies. Both require an idle head and the absence of drivers, because a suspension destroys whatever still runs.
 func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Time) {
-	if since := g.RayIdleSince(); g.Ray.IdleTimeout > 0 && !since.IsZero() {
+	if since := g.RayUnattendedSince(); g.Ray.IdleTimeout > 0 && !since.IsZero() {
 		at = since.Add(2 * g.Ray.IdleTimeout)
 	}
 	if policy.Action == snapshot.ReclaimAlways {
-		if reclaimed := policy.ReclaimAt(g.Idleness()); !reclaimed.IsZero() {
+		if reclaimed := policy.SuspendableAt(g.Idleness()); !reclaimed.IsZero() {
 			at = earliest(at, reclaimed.Add(snapshot.ReclaimNotice))
 		}
 	}

@@ -35,6 +35,8 @@ func TestClustersToSuspend(t *testing.T) {
 			next:   5*time.Minute + time.Second,
 		},
 		"a removed worker still drains": {change: func(c rayCluster) { c.Ray.Status.HasWork = true }},
+		"the drivers are unknown":       {change: func(c rayCluster) { c.Ray.Status.Drivers = snapshot.UseUnknown }},
+		"the head uses a GPU":           {change: func(c rayCluster) { c.Members[0].GPUsInUse = true }},
 		"not scaled down yet":           {change: func(c rayCluster) { c.workers.Replicas = 2 }},
 		"workers are being deleted":     {change: func(c rayCluster) { c.workers.DeletedByCapmgr = []string{"b"} }},
 		"the head does not answer":      {change: func(c rayCluster) { c.Ray.Status.Fresh = false }},

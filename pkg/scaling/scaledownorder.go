@@ -34,7 +34,7 @@ func isRunning(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }
 // idleSince returns the time since which all hosts of the replica have been idle. It returns zero if any host is working or might be.
 func (r replica) idleSince() (since time.Time) {
 	for _, p := range r {
-		if p.RayNode == nil || p.RayNode.IdleSince.IsZero() {
+		if !p.IsIdleRayNode() {
 			return time.Time{}
 		}
 		since = latest(since, p.RayNode.IdleSince)
@@ -118,7 +118,7 @@ func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 		return rankRequested
 	case o.fresh && !r.idleSince().IsZero():
 		return rankIdle
-	case r.all(func(p *snapshot.Pod) bool { return !p.GPUsUnusedSince.IsZero() }):
+	case r.all(func(p *snapshot.Pod) bool { return p.GPUUse() == snapshot.NotInUse }):
 		return rankUnused
 	}
 	return rankBusy

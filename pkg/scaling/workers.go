@@ -108,8 +108,8 @@ func (r *resize) target() (to int, cause plan.Cause) {
 		to = r.grant.Replicas
 	}
 	to = min(to, demandedReplicas(r.gang, r.group, r.now), max(r.MaxReplicas, least))
-	if isIdle(r.gang, r.now) && to > least {
-		to, cause = least, plan.ClusterIdle
+	if isIdle(r.gang, r.now) && to > IdleReplicas(r.gang, r.group) {
+		to, cause = IdleReplicas(r.gang, r.group), plan.ClusterIdle
 	}
 	if surplus := r.idleSurplus(); surplus > 0 && to > r.Replicas-surplus {
 		to, cause = r.Replicas-surplus, plan.SurplusIdle

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -34,7 +35,8 @@ func (d *decision) idlePolicyOf(g *gang.Info) snapshot.IdlePolicy {
 func (d *decision) evictIdle(beneficiary *gang.Info) (victims []*preempt.Victim) {
 	for _, g := range d.reclaimable {
 		if g != beneficiary && !d.scheduled[g.ID] {
-			victims = append(victims, d.preemption.EvictIdle(g)...)
+			at := d.idlePolicyOf(g).SuspendableAt(g.Idleness())
+			victims = append(victims, d.preemption.EvictIdle(g, !at.IsZero() && d.hasPassed(at))...)
 		}
 	}
 	return victims
@@ -75,7 +77,7 @@ func (d *decision) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, gran
 	if grant == nil {
 		grant = &scaling.Grant{Gang: g.ID, Group: grp.Name}
 	}
-	grant.Replicas, grant.Reason = gang.LeastReplicas(grp), explain.IdleTooLong(g.Gang, policy)
+	grant.Replicas, grant.Reason = scaling.IdleReplicas(g.Gang, grp), explain.IdleTooLong(g.Gang, policy)
 	return grant
 }
 
@@ -97,9 +99,10 @@ func (d *decision) suspendClusters() {
 // changed, so the decision would not consider it otherwise.
 func (d *decision) warnOwners() {
 	for _, g := range d.idle {
-		at := d.idlePolicyOf(g).ReportAt(g.Idleness())
-		if !at.IsZero() && d.hasPassed(at) && (g.Status == nil || g.Status.WarningReason != explain.IdleGPUs) {
-			d.outcome(g)
+		for _, at := range []time.Time{d.idlePolicyOf(g).ReportAt(g.Idleness()), g.SuspensionPreventedAt()} {
+			if !at.IsZero() && d.hasPassed(at) && (g.Status == nil || g.Status.WarningReason != explain.IdleGPUs) {
+				d.outcome(g)
+			}
 		}
 	}
 	for _, q := range d.queues.All {

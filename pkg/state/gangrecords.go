@@ -150,6 +150,7 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, s *sn
 		r.deferIdlePolicy(g, before, s)
 		r.setMayRunUntil(g, s)
 		r.setWaitingSince(g, before, now)
+		r.setGPUsUsedUntil(g, now)
 	})
 }
 

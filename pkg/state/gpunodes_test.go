@@ -1,6 +1,7 @@
 package state_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -64,6 +66,60 @@ func TestGPUHealth(t *testing.T) {
 	}
 }
 
+// readyAgent returns a pod of capmgr-agent on a node.
+func readyAgent(name, node string) *corev1.Pod {
+	p := pendingPod(name)
+	p.Namespace, p.Spec.NodeName = v1alpha1.DefaultLeaderElectionNamespace, node
+	p.Labels = map[string]string{"app.kubernetes.io/name": "capmgr-agent"}
+	p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}}
+	return p
+}
+
+func TestGPUUseNeedsEvidence(t *testing.T) {
+	ready, stopped, deleted, foreign := readyAgent("a", "n"), readyAgent("b", "n"), readyAgent("c", "n"), readyAgent("d", "n")
+	stopped.Status.Conditions, deleted.DeletionTimestamp, foreign.Namespace = nil, new(metav1.NewTime(noon)), "team"
+	working, active := []*corev1.Pod{ready}, []types.UID{"p"}
+	for name, tt := range map[string]struct {
+		agents []*corev1.Pod
+		report v1alpha1.GPUNodeReport
+		want   snapshot.Use
+	}{
+		"listed":                     {working, v1alpha1.GPUNodeReport{ActivePods: active}, snapshot.InUse},
+		"not listed":                 {working, gpus(""), snapshot.NotInUse},
+		"no agent":                   {nil, gpus(""), snapshot.UseUnknown},
+		"listed, but no agent":       {nil, v1alpha1.GPUNodeReport{ActivePods: active}, snapshot.UseUnknown},
+		"the agent is not ready":     {[]*corev1.Pod{stopped}, gpus(""), snapshot.UseUnknown},
+		"the agent is terminating":   {[]*corev1.Pod{deleted}, gpus(""), snapshot.UseUnknown},
+		"a user's pod has the label": {[]*corev1.Pod{foreign}, gpus(""), snapshot.UseUnknown},
+		"one of two agents is ready": {[]*corev1.Pod{ready, stopped}, gpus(""), snapshot.NotInUse},
+		"an error of NVML":           {working, v1alpha1.GPUNodeReport{Problem: "an error"}, snapshot.UseUnknown},
+		"listed despite an error":    {working, v1alpha1.GPUNodeReport{Problem: "an error", ActivePods: active}, snapshot.InUse},
+		"MIG with an older agent":    {working, v1alpha1.GPUNodeReport{GPUs: []v1alpha1.GPU{{MIGEnabled: true}}}, snapshot.UseUnknown},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, n, p := newCache(), node("n"), pendingPod("p")
+			for _, agent := range tt.agents { // The informers deliver their objects in any order.
+				c.Pods().OnAdd(agent, false)
+			}
+			c.Nodes().OnAdd(n, false)
+			report(c, "n", tt.report)
+			p.Spec.NodeName = "n"
+			p.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: n.Status.Allocatable}}}
+			c.Pods().OnAdd(p, false)
+			c.Advance(ago(time.Hour))
+			c.Advance(noon)
+			if got := podOnNode(c, "n", "p").GPUUse(); got != tt.want {
+				t.Errorf("got %v, want %v", got, tt.want)
+			}
+		})
+	}
+}
+
+func podOnNode(c *state.Cache, node, name string) *snapshot.Pod {
+	pods := c.Snapshot().Node(node).Pods
+	return pods[slices.IndexFunc(pods, func(p *snapshot.Pod) bool { return p.Name == name })]
+}
+
 func TestUnusedGPUs(t *testing.T) {
 	c := newCache()
 	c.Nodes().OnAdd(node("n"), false)
@@ -80,11 +136,12 @@ func TestUnusedGPUs(t *testing.T) {
 	expect := func(when string, now, want time.Time) {
 		t.Helper()
 		c.Advance(now)
-		if got := c.Snapshot().Nodes[0].Pods[0].GPUsUnusedSince; !got.Equal(want) {
+		if got := podOnNode(c, "n", "p").GPUsUnusedSince; !got.Equal(want) {
 			t.Errorf("%s: unused since %s, want %s", when, got, want)
 		}
 	}
 	expect("without an agent", ago(time.Hour), time.Time{})
+	c.Pods().OnAdd(readyAgent("agent", "n"), false)
 	report(c, "n", v1alpha1.GPUNodeReport{ActivePods: []types.UID{"p"}})
 	expect("while it works", ago(50*time.Minute), time.Time{})
 	report(c, "n", v1alpha1.GPUNodeReport{})
@@ -97,8 +154,8 @@ func TestUnusedGPUs(t *testing.T) {
 	expect("when it works again", noon, time.Time{})
 
 	// The last report stays when the agent stops.
-	agent := pendingPod("z-agent")
-	agent.Labels, agent.Spec.NodeName = map[string]string{"app.kubernetes.io/name": "capmgr-agent"}, "n"
+	agent := readyAgent("agent", "n")
+	agent.Status.Conditions = nil
 	report(c, "n", v1alpha1.GPUNodeReport{})
 	expect("when it stops working", noon, time.Time{})
 	c.Pods().OnAdd(agent, false)

@@ -74,7 +74,7 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 	b.devices.setClaims(b.snapshot, out)
 	b.gpus.setSharedGPUs(out, p.sharedGPUs)
 	if node != "" {
-		out.GPUsUnusedSince = b.gpusUnusedSince(out)
+		b.setGPUUse(out)
 	}
 	out.Sharing.Groups, out.Sharing.HeldGroup = b.assumed.gpuGroupsOf(p), p.heldGPU
 	p.class = out.Class // A rejection by a kubelet is recorded for this class.
@@ -106,24 +106,6 @@ func (b *podConverter) podRequests(pod *corev1.Pod) snapshot.Resources {
 	shared, _ := sharing.RequestOf(pod) // validateSharing reports the error.
 	b.gpus.setSharedGPUs(&p, shared)
 	return p.Request
-}
-
-// gpusUnusedSince returns when a pod stopped using its GPUs. It returns zero until the GPUs have been unused for unusedAfter. The time
-// starts again when the manager restarts.
-func (b *podConverter) gpusUnusedSince(p *snapshot.Pod) (since time.Time) {
-	unused, uid := b.unusedGPUs, p.Object.UID
-	if b.gpus.silent[p.Node] || usesGPUs(p, b.gpus.reports[p.Node]) {
-		delete(unused, uid)
-		b.timers.Remove(podTimer(uid))
-		return since
-	}
-	if unused[uid].IsZero() {
-		unused[uid] = b.snapshot.Now
-	}
-	if !b.isBefore(b.snapshot.Now, unused[uid].Add(unusedAfter), podTimer(uid)) {
-		since = unused[uid]
-	}
-	return since
 }
 
 // markOverduePods marks the terminating pods that have become slow or stuck since the last snapshot.
@@ -158,6 +140,3 @@ func taskPriority(p *corev1.Pod) int {
 	}
 	return 0
 }
-
-// unusedAfter is how long a pod may hold GPUs before they count as unused. Many programs load their data first.
-const unusedAfter = 10 * time.Minute

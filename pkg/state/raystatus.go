@@ -35,6 +35,8 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 		RequestsResources: len(head.status.State.Minimum) > 0,
 		HasWork:           head.status.State.HasWork(),
 		HeadBusySince:     head.busySince,
+		Drivers:           head.status.State.Drivers.Use,
+		LastDriverEnded:   head.status.State.Drivers.LastEnded,
 		UnreachableSince:  head.status.Failed,
 	}
 	if head.status.Err != nil {
@@ -46,6 +48,7 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 			p.RayNode = &snapshot.RayNode{
 				ID:        n.ID,
 				IdleSince: head.idleSince[n.ID],
+				HasDriver: head.status.State.Drivers.RunOn(n.ID),
 				Draining:  n.Status == demand.Draining,
 			}
 		}

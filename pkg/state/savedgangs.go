@@ -32,6 +32,9 @@ type SavedGang struct {
 	Readmitted bool `json:"readmitted,omitempty"`
 	// MayRunUntil is the field of the same name in snapshot.GangHistory, as it was when the gang's new labels were accepted.
 	MayRunUntil time.Time `json:"mayRunUntil,omitzero"`
+	// UsesGPUs is true while a gang with an idle timeout is seen to use its GPUs, and GPUsUsedUntil is when that ended.
+	UsesGPUs      bool      `json:"usesGPUs,omitempty"`
+	GPUsUsedUntil time.Time `json:"gpusUsedUntil,omitzero"`
 	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
 	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`

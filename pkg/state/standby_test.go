@@ -72,6 +72,7 @@ func TestTakeoverRestartsTimers(t *testing.T) {
 	c.Nodes().OnAdd(node("idle"), false)
 	c.Nodes().OnAdd(spot, false)
 	c.GPUNodes().OnAdd(&v1alpha1.GPUNode{ObjectMeta: metav1.ObjectMeta{Name: "spot"}}, false)
+	c.Pods().OnAdd(readyAgent("agent", "spot"), false)
 	p := pendingPod("p")
 	p.Spec.NodeName = "spot"
 	p.Spec.Containers = []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: spot.Status.Allocatable}}}
@@ -86,7 +87,7 @@ func TestTakeoverRestartsTimers(t *testing.T) {
 	if since := c.Snapshot().Node("idle").IdleSince; !since.Equal(noon) {
 		t.Errorf("the node is idle since %s, want since the takeover", since)
 	}
-	if since := c.Snapshot().Node("spot").Pods[0].GPUsUnusedSince; !since.IsZero() {
+	if since := podOnNode(c, "spot", "p").GPUsUnusedSince; !since.IsZero() {
 		t.Errorf("the GPU is reported as unused since %s", since)
 	}
 }

@@ -18,6 +18,9 @@ type Activity struct {
 	Since time.Time
 	// RayIsIdle and GPUsAreUnused are true only if capmgr is able to observe it.
 	RayIsIdle, GPUsAreUnused bool
+	// HasDriver is true while a program is connected to the Ray cluster.
+	HasDriver       bool
+	LastDriverEnded time.Time
 }
 
 // notice is how long in advance the owner of a workload must be warned before its GPUs are reclaimed.
@@ -57,10 +60,16 @@ func (c *cluster) isReclaimable(g *gang) bool {
 		c.world.Now.Sub(a.Since) >= c.idlePolicyOf(g).After.Duration+notice
 }
 
+// isUnattended reports whether a gang is reclaimable and has also had no driver for long enough, so that it may be suspended.
+func (c *cluster) isUnattended(g *gang) bool {
+	a := c.activityOf(g.name)
+	return c.isReclaimable(g) && !a.HasDriver && c.world.Now.Sub(a.LastDriverEnded) >= c.idlePolicyOf(g).After.Duration+notice
+}
+
 // idleVictims returns the idle gangs whose capacity a gang can have if it needs GPUs.
 func (c *cluster) idleVictims(g *gang) (victims []victim) {
 	for _, other := range c.gangs {
-		if other != g && c.isReclaimable(other) && !other.cannotSuspend && !c.mayBeProtected(other) {
+		if other != g && c.isUnattended(other) && !other.cannotSuspend && !c.mayBeProtected(other) {
 			victims = append(victims, victim{other, other.running()})
 		}
 	}
@@ -96,6 +105,9 @@ func (d *decision) checkReclaims() {
 		case plan.Suspend:
 			if g := d.gang(s.Gang); s.Mode == snapshot.SuspendedIdle {
 				d.checkIdle(g, s.Beneficiary.UID != "", step)
+				if g != nil && d.isReclaimable(g) && !d.isUnattended(g) {
+					d.violated(OnlyIdleReclaimed, "a cluster with a driver is suspended", "%s", step)
+				}
 			} else if s.Mode == snapshot.SuspendedAtMaxRuntime && g != nil && !d.hasRunTooLong(g) {
 				d.violated(OnlyIdleReclaimed, "a gang is suspended before its longest runtime", "%s", step)
 			}
@@ -123,7 +135,7 @@ func (c *cluster) hasRunTooLong(g *gang) bool {
 
 // checkIsReclaimed reports a violation if a gang in a world at rest still has idle GPUs, although its queue's policy always reclaims them.
 func (c *cluster) checkIsReclaimed(g *gang) {
-	if c.isReclaimable(g) && !g.cannotSuspend && c.idlePolicyOf(g).Action == v1alpha1.IdleReclaim {
+	if c.isUnattended(g) && !g.cannotSuspend && c.idlePolicyOf(g).Action == v1alpha1.IdleReclaim {
 		c.violated(NoWaste, "idle GPUs are not reclaimed", "%s keeps %s", g, podNames(g.running()))
 	}
 }

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"reflect"
+	"strconv"
 	"strings"
 	"time"
 
@@ -10,9 +11,13 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -24,6 +29,8 @@ import (
 // activity is what the program in a workload does.
 type activity struct {
 	headBusy, workersBusy, usesGPUs bool
+	// driverIn is a part of the name of the pod in which a driver runs. Ray calls that node idle unless it also has tasks or actors.
+	driverIn string
 	// isSilent is true if its Ray head does not answer.
 	isSilent bool
 	since    time.Time
@@ -31,12 +38,35 @@ type activity struct {
 }
 
 var activities = map[string]activity{
-	"idle":        {},
-	"training":    {headBusy: true, workersBusy: true, usesGPUs: true},
-	"cpu-tasks":   {headBusy: true, workersBusy: true},
-	"driver-only": {headBusy: true},
-	"outside-ray": {usesGPUs: true},
-	"silent":      {isSilent: true},
+	"idle":             {},
+	"training":         {driverIn: "-head", headBusy: true, workersBusy: true, usesGPUs: true},
+	"cpu-tasks":        {driverIn: "-head", headBusy: true, workersBusy: true},
+	"submitted-job":    {driverIn: "-head", headBusy: true}, // Ray's job API runs an actor beside the driver.
+	"head-actors":      {headBusy: true},
+	"driver-only":      {driverIn: "-head"},
+	"driver-in-worker": {driverIn: "-worker-1"},
+	"outside-ray":      {usesGPUs: true},
+	"silent":           {isSilent: true},
+}
+
+// began returns the time since which a condition has held without a break. It must hold now.
+func (a activity) began(holds func(activity) bool) time.Time {
+	for a.before != nil && !a.before.isSilent && holds(*a.before) {
+		a = *a.before
+	}
+	return a.since
+}
+
+func (a activity) hasNoTasks() bool { return !a.headBusy && !a.workersBusy }
+
+// lastDriverEnded returns zero if no driver has ended.
+func (a activity) lastDriverEnded() time.Time {
+	for ; a.before != nil; a = *a.before {
+		if a.driverIn == "" && a.before.driverIn != "" {
+			return a.since
+		}
+	}
+	return time.Time{}
 }
 
 func setActivity(s *scenario, args []string) (string, error) {
@@ -58,6 +88,33 @@ func installAgent(s *scenario, _ []string) (string, error) {
 	return "", nil
 }
 
+// removeAgent deletes the pods of the agent. Their reports stay.
+func removeAgent(s *scenario, _ []string) (string, error) {
+	s.hasAgent = false
+	for _, n := range s.world.Nodes() {
+		if p := s.world.Objects.Find(s.agentOn(n)); p != nil {
+			s.world.Delete(p)
+		}
+	}
+	return "", nil
+}
+
+// agentOn returns the agent of a node. It is a static pod, which belongs to its node in the same way as the pod of a DaemonSet.
+func (s *scenario) agentOn(n *corev1.Node) *corev1.Pod {
+	name := "capmgr-agent-" + n.Name
+	return &corev1.Pod{
+		ObjectMeta: metav1.ObjectMeta{
+			Namespace: s.world.Config.LeaderElection.Namespace, Name: name, UID: types.UID(name),
+			Labels:      map[string]string{"app.kubernetes.io/name": "capmgr-agent"},
+			Annotations: map[string]string{corev1.MirrorPodAnnotationKey: name},
+		},
+		Spec: corev1.PodSpec{NodeName: n.Name, Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}}},
+		Status: corev1.PodStatus{
+			Phase: corev1.PodRunning, Conditions: []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionTrue}},
+		},
+	}
+}
+
 // activityOf returns the activity of a workload, or of the workload after which an object is named. Workloads without
 // one use their GPUs, and their heads are not asked.
 func (s *scenario) activityOf(object string) activity {
@@ -75,8 +132,13 @@ func (s *scenario) trueActivity(name string) reference.Activity {
 	if a.isSilent && a.before != nil && s.world.Now.Sub(a.since) <= gcs.FreshWithin {
 		a = *a.before // The last answer of the head is still the best that anybody can know.
 	}
-	rayIsIdle := !a.isSilent && !a.headBusy && !a.workersBusy
-	return reference.Activity{Since: a.since, RayIsIdle: rayIsIdle, GPUsAreUnused: s.hasAgent && !a.usesGPUs}
+	return reference.Activity{
+		Since:           a.began(func(a activity) bool { return a.hasNoTasks() && !a.usesGPUs }),
+		RayIsIdle:       !a.isSilent && a.hasNoTasks(),
+		GPUsAreUnused:   s.hasAgent && !a.usesGPUs,
+		HasDriver:       a.driverIn != "",
+		LastDriverEnded: a.lastDriverEnded(),
+	}
 }
 
 // reportActivity lets the Ray heads and the agents report what they see now.
@@ -91,8 +153,11 @@ func (s *scenario) reportActivity() error {
 	}
 	for _, n := range s.world.Nodes() {
 		report := v1alpha1.GPUNodeReport{GPUs: s.gpusOf(n)}
+		if agent := s.agentOn(n); len(report.GPUs) > 0 && s.world.Objects.Find(agent) == nil {
+			s.world.Objects.Load(agent)
+		}
 		for _, p := range s.world.Pods() {
-			if p.Spec.NodeName == n.Name && s.activityOf(p.Name).usesGPUs {
+			if p.Spec.NodeName == n.Name && !s.world.BelongsToNode(p) && s.activityOf(p.Name).usesGPUs {
 				report.ActivePods = append(report.ActivePods, p.UID)
 			}
 		}
@@ -120,18 +185,41 @@ func (s *scenario) gpusOf(n *corev1.Node) (gpus []v1alpha1.GPU) {
 }
 
 func (s *scenario) rayStateOf(rc *rayv1.RayCluster, a activity) (out demand.State) {
+	out.Drivers = demand.Drivers{Use: snapshot.NotInUse, LastEnded: a.lastDriverEnded()}
 	for _, p := range s.world.Pods() {
 		if p.Labels[ray.ClusterLabel] != rc.Name || p.Spec.NodeName == "" {
 			continue
 		}
 		n := demand.Node{ID: string(p.UID), Pod: p.Name, Group: p.Labels[ray.GroupLabel], Status: demand.Running}
 		if isHead := n.Group == ray.HeadGroup; isHead && !a.headBusy || !isHead && !a.workersBusy {
-			n.Status, n.IdleFor = demand.Idle, max(time.Millisecond, s.world.Now.Sub(a.since))
+			n.Status, n.IdleFor = demand.Idle, max(time.Millisecond, s.world.Now.Sub(a.began(activity.hasNoTasks)))
 			if bound := state.PodScheduledCondition(p); bound != nil {
 				n.IdleFor = max(time.Millisecond, min(n.IdleFor, s.world.Now.Sub(bound.LastTransitionTime.Time)))
 			}
 		}
+		if a.driverIn != "" && strings.Contains(p.Name, a.driverIn) {
+			out.Drivers.Use, out.Drivers.Nodes = snapshot.InUse, []string{n.ID}
+		}
 		out.Nodes = append(out.Nodes, n)
 	}
 	return out
+}
+
+func expectCharged(s *scenario, args []string) (string, error) {
+	want, err := strconv.ParseFloat(args[2], 64)
+	if err != nil {
+		return "", err
+	}
+	var got snapshot.Dollars
+	for _, r := range s.world.Ledger().Rows(ledger.Query{}, ledger.ByWorkload) {
+		for c := range ledger.NumCategories {
+			if strings.ToLower(r.Workload.Kind)+"/"+r.Workload.Name == args[0] && c.String() == args[1] {
+				got += r.Usage.Parts[c].Cost
+			}
+		}
+	}
+	if float64(got)/1e6 < want {
+		return "", fmt.Errorf("the ledger has only %s", got)
+	}
+	return "", nil
 }

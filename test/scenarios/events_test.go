@@ -186,8 +186,11 @@ var events = map[string]struct {
 	"budget":      {2, "NAME N: a PodDisruptionBudget allows N disruptions", budget},
 	"protect":     {2, "pod/NAME|NODE ANNOTATION: set the annotation to true", protect},
 
-	"activity":      {2, "KIND/NAME idle|training|cpu-tasks|driver-only|outside-ray|silent: what its Ray head and its GPUs show", setActivity},
+	"expect-charged": {3, "KIND/NAME CATEGORY DOLLARS: fail unless the ledger has at least that much for the workload", expectCharged},
+
+	"activity":      {2, "KIND/NAME ACTIVITY, a key of activities: what its Ray head and its GPUs show", setActivity},
 	"install-agent": {0, ": from now on, capmgr-agent reports which pods use their GPUs", installAgent},
+	"remove-agent":  {0, ": delete the pods of capmgr-agent, and keep their reports", removeAgent},
 	"refuse-pods":   {2, "raycluster/NAME ERROR: KubeRay creates no more pods, and reports why", refusePods},
 	"maintenance":   {2, "NODE TIME since the start: the cloud announces maintenance of its instance", maintenance},
 

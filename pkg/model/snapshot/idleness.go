@@ -40,6 +40,8 @@ type Idleness struct {
 	// Confirmed is true if Ray also reports that nothing runs. Without that, the workload may be in a phase that only needs
 	// CPUs, so it may be reported but not stopped.
 	Confirmed bool
+	// UnattendedSince is like Since, but is zero while a driver is connected or might be, and starts again when the last one disconnects.
+	UnattendedSince time.Time
 	// MayRunUntil is the field of the same name in GangHistory.
 	MayRunUntil time.Time
 }
@@ -52,7 +54,7 @@ func (g *Gang) Idleness() Idleness {
 	for _, p := range g.Members {
 		switch {
 		case p.Node == "" || p.Terminating || p.Request.MilliGPU == 0:
-		case p.GPUsUnusedSince.IsZero():
+		case p.GPUUse() != NotInUse:
 			return Idleness{}
 		default:
 			idle.Since = later(idle.Since, p.GPUsUnusedSince)
@@ -61,12 +63,32 @@ func (g *Gang) Idleness() Idleness {
 	switch {
 	case idle.Since.IsZero() || g.Serves() || g.Ray.NeedsAllPodsToStart:
 		return Idleness{}
-	case g.Ray.Cluster.UID == "":
+	case g.Ray.Cluster.UID == "" || g.onlyRequestsResources():
 		return idle
 	case g.RayIdleSince().IsZero() || g.Ray.Status.HasWork:
 		return Idleness{}
 	}
-	return Idleness{Since: later(idle.Since, g.RayIdleSince()), Confirmed: true, MayRunUntil: g.MayRunUntil}
+	idle = Idleness{Since: later(idle.Since, g.RayIdleSince()), Confirmed: true, MayRunUntil: g.MayRunUntil}
+	if since := g.RayUnattendedSince(); !since.IsZero() {
+		idle.UnattendedSince = later(idle.Since, since)
+	}
+	return idle
+}
+
+// onlyRequestsResources reports whether a Ray cluster has no work, and keeps its workers only because a driver has asked for them.
+func (g *Gang) onlyRequestsResources() bool {
+	_, use := g.RayWorkersIdleSince()
+	return use == RayResourcesRequested && !g.Ray.Status.HasWork
+}
+
+// SuspensionPreventedAt returns when the idle timeout would suspend a gang that holds GPUs, if no driver prevented that. It is zero in all
+// other cases. The owner is warned at that time, because the driver may be a notebook that they have forgotten.
+func (g *Gang) SuspensionPreventedAt() time.Time {
+	holdsGPUs := func(p *Pod) bool { return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 }
+	if g.Ray.IdleTimeout == 0 || g.RayIdleSince().IsZero() || g.Ray.Status.Drivers == NotInUse || !slices.ContainsFunc(g.Members, holdsGPUs) {
+		return time.Time{}
+	}
+	return g.RayIdleSince().Add(2 * g.Ray.IdleTimeout)
 }
 
 // inferencePriority is the value of the priority class inference.
@@ -93,6 +115,15 @@ func (p IdlePolicy) ReclaimAt(idle Idleness) time.Time {
 		return time.Time{}
 	}
 	return later(later(p.ReportAt(idle), p.Since).Add(ReclaimNotice), idle.MayRunUntil)
+}
+
+// SuspendableAt is like ReclaimAt, but for the GPUs that only a suspension can take back.
+func (p IdlePolicy) SuspendableAt(idle Idleness) time.Time {
+	if idle.UnattendedSince.IsZero() {
+		return time.Time{}
+	}
+	idle.Since = idle.UnattendedSince
+	return p.ReclaimAt(idle)
 }
 
 // RunsUntil returns when a gang reaches the maximum runtime, or zero if no maximum applies to it. The runtime is measured from the start of

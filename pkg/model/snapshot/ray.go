@@ -42,6 +42,8 @@ type RayWorkload struct {
 	ServesTraffic   bool
 	IdleTimeout     time.Duration
 	IdleTermination IdleTermination
+	// GPUsUsedUntil is when the measurements last stopped showing any use of the GPUs. It is set only if there is an IdleTimeout.
+	GPUsUsedUntil time.Time
 	// SuspendedWhenIdle is true if Ray's autoscaler suspended the cluster because it was idle.
 	SuspendedWhenIdle bool
 
@@ -67,6 +69,7 @@ const (
 	RayWorkWaiting
 	RayWorkersBusy
 	RayResourcesRequested
+	RayGPUsInUse
 )
 
 // RayWorkersIdleSince returns when the gang's Ray cluster stopped needing its workers. If it still needs them, the time is zero, and use
@@ -82,7 +85,7 @@ func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 	case status.HasPendingDemand:
 		return time.Time{}, RayWorkWaiting
 	}
-	since = status.HeadBusySince
+	since = later(status.HeadBusySince, g.Ray.GPUsUsedUntil)
 	for _, p := range g.Members {
 		if p.Node == "" || p.Terminating {
 			continue
@@ -94,7 +97,7 @@ func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 		switch {
 		case idleSince.IsZero() && !isHead:
 			return time.Time{}, RayWorkersBusy
-		case idleSince.IsZero() && status.RequestsResources:
+		case status.RequestsResources && (idleSince.IsZero() || status.Drivers == InUse): // A request outlives its program.
 			return time.Time{}, RayResourcesRequested
 		case isHead:
 			idleSince = p.Started // Without this, a cluster without workers would have no time at all.
@@ -103,14 +106,17 @@ func (g *Gang) RayWorkersIdleSince() (since time.Time, use RayUse) {
 			since = idleSince
 		}
 	}
-	if since.IsZero() {
+	switch {
+	case g.UsesGPUs(): // Ray does not know about programs such as torchrun.
+		return time.Time{}, RayGPUsInUse
+	case since.IsZero():
 		return since, RayPodUnreported
 	}
 	return since, RayUnused
 }
 
-// RayIdleSince returns the time since which nothing has run in the gang's Ray cluster, not even on the head. It is zero if something runs,
-// or if the head does not answer.
+// RayIdleSince returns the time since which the gang's Ray cluster has had no work, not even on the head. It is zero if there is work,
+// or if the head does not answer. A driver may still be connected.
 func (g *Gang) RayIdleSince() time.Time {
 	since, use := g.RayWorkersIdleSince()
 	if use != RayUnused {
@@ -122,6 +128,16 @@ func (g *Gang) RayIdleSince() time.Time {
 		}
 	}
 	return time.Time{} // The head is busy, or it is gone and nothing is known about its work.
+}
+
+// RayUnattendedSince returns the time since which the gang's Ray cluster has had neither work nor a driver. Only then does a suspension
+// destroy nothing. The time is zero unless Ray has confirmed both.
+func (g *Gang) RayUnattendedSince() time.Time {
+	since := g.RayIdleSince()
+	if since.IsZero() || g.Ray.Status.Drivers != NotInUse {
+		return time.Time{}
+	}
+	return later(since, g.Ray.Status.LastDriverEnded)
 }
 
 // isRayHead reports whether a member is in the head group, which comes first in the gang of a Ray cluster.

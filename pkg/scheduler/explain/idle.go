@@ -35,10 +35,15 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 		s.Message = followedBy(s.Message, maxRuntimeText(g, policy, until))
 	}
 	idle := g.Idleness()
-	if at := policy.ReportAt(idle); !at.IsZero() && !now.Before(at) {
+	hasPassed := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
+	switch {
+	case hasPassed(policy.ReportAt(idle)):
 		warn(s, IdleGPUs, followedBy(message.Format("its GPUs have been idle since %s", date(idle.Since)), reclaimText(g, policy, idle)))
 		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
-	} else if len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now) {
+	case hasPassed(g.SuspensionPreventedAt()):
+		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work since %s", date(g.RayIdleSince())))
+		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
+	case len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now):
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}
 }
@@ -59,7 +64,13 @@ func reclaimText(g *gang.Info, policy snapshot.IdlePolicy, idle snapshot.Idlenes
 		return message.Text{}
 	}
 	what := "its elastic workers are removed"
-	if g.Ray.Suspendable.UID != "" {
+	switch suspendable := policy.SuspendableAt(idle); {
+	case g.Ray.Suspendable.UID == "":
+	case suspendable.IsZero():
+		what += ", but it is not suspended while " + driverTexts[g.Ray.Status.Drivers]
+	case suspendable.After(at):
+		what += ", and after " + clock(suspendable) + " it is suspended"
+	default:
 		what += ", and then it is suspended"
 	}
 	if policy.Action == snapshot.ReclaimWhenNeeded {
@@ -84,7 +95,7 @@ func suspensionText(s *snapshot.Snapshot, step plan.Suspend) message.Text {
 	switch policy := scaling.IdlePolicyOf(s, g); {
 	case step.Mode == snapshot.SuspendedAtMaxRuntime:
 		return message.Format("it has run for the %s that %s allows", policy.MaxRuntime, message.Queue(g.Queue))
-	case g.Ray.IdleTimeout > 0 && s.Now.Sub(g.RayIdleSince()) >= 2*g.Ray.IdleTimeout:
+	case g.Ray.IdleTimeout > 0 && s.Now.Sub(g.RayUnattendedSince()) >= 2*g.Ray.IdleTimeout:
 		return message.Format("idle for %s", 2*g.Ray.IdleTimeout)
 	default:
 		return IdleTooLong(g, policy)

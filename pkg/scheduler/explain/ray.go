@@ -67,6 +67,13 @@ var rayUseTexts = map[snapshot.RayUse]string{
 	snapshot.RayWorkWaiting:        "Ray work is waiting",
 	snapshot.RayWorkersBusy:        "its workers are in use",
 	snapshot.RayResourcesRequested: "a program has asked for workers with request_resources",
+	snapshot.RayGPUsInUse:          "its GPUs are in use",
+}
+
+// driverTexts complete the sentence "It is not suspended while".
+var driverTexts = map[snapshot.Use]string{
+	snapshot.InUse:      "a driver, such as a notebook, is connected",
+	snapshot.UseUnknown: "capmgr cannot get the list of its Ray jobs",
 }
 
 // addIdleness says what keeps a Ray cluster with an idle timeout from being idle, or what happens because it is. The text
@@ -87,6 +94,11 @@ func addIdleness(g *snapshot.Gang, s *plan.Status) {
 	if g.RayIdleSince().IsZero() {
 		s.NextAction = message.Sentences(s.NextAction, message.Plain("It is not suspended while tasks or actors run on its head"))
 		s.Advice = message.Plain(`Run "ray list actors" to see them. Ray Data leaves some behind`)
+		return
+	}
+	if g.RayUnattendedSince().IsZero() {
+		s.NextAction = message.Sentences(s.NextAction, message.Format("It is not suspended while %s", driverTexts[g.Ray.Status.Drivers]))
+		s.Advice = message.Plain(`Run "ray list jobs" to see its drivers`)
 		return
 	}
 	s.NextAction = message.Sentences(s.NextAction, message.Format("It is suspended after %s without work", 2*g.Ray.IdleTimeout))

@@ -12,7 +12,7 @@ func newRayFixture() (f *fixture, head, worker *snapshot.Pod) {
 	f = newFixture()
 	f.addRunningPod()
 	f.Groups = []snapshot.Subgroup{{Name: "head", Min: 1}, {Name: "w", Min: 1, Workers: &snapshot.WorkerGroup{Hosts: 1}}}
-	f.Ray = snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Status: &snapshot.RayStatus{Fresh: true}}
+	f.Ray = snapshot.RayWorkload{ReplicasOwner: snapshot.ReplicasOwnerCapmgr, Status: &snapshot.RayStatus{Fresh: true, Drivers: snapshot.NotInUse}}
 	for _, p := range f.Running {
 		p.Started, p.RayNode = noon.Add(-time.Hour), &snapshot.RayNode{IdleSince: noon.Add(-10 * time.Minute)}
 	}
@@ -52,6 +52,10 @@ func TestIdleRayCluster(t *testing.T) {
 		"It is not idle, because its workers are in use.": func(_ *fixture, _, worker *snapshot.Pod) {
 			worker.RayNode.IdleSince = time.Time{}
 		},
+		"Its workers have been idle since 11:50 UTC. It is not suspended while capmgr cannot get the list of its Ray jobs. " +
+			"Run \"ray list jobs\" to see its drivers.": func(f *fixture, _, _ *snapshot.Pod) {
+			f.Ray.ReplicasOwner, f.Ray.Status.Drivers = snapshot.ReplicasOwnerRay, snapshot.UseUnknown
+		},
 		"It is not idle, because Ray work is waiting.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status.HasPendingDemand = true },
 		"It is not idle, because a program has asked for workers with request_resources.": func(f *fixture, head, _ *snapshot.Pod) {
 			head.RayNode.IdleSince, f.Ray.Status.RequestsResources = time.Time{}, true
@@ -65,5 +69,19 @@ func TestIdleRayCluster(t *testing.T) {
 		f.Ray.IdleTimeout, f.Ray.Suspendable.UID = 30*time.Minute, "rc"
 		change(f, head, worker)
 		checkWording(t, f.status(), "Running: its 2 pods are scheduled. "+want)
+	}
+}
+
+// The head stays idle while a driver waits for the workers that it has asked for.
+func TestDriverRequestsResources(t *testing.T) {
+	f, head, worker := newRayFixture()
+	f.Ray.IdleTimeout, f.Ray.Cluster.UID = 30*time.Minute, "rc"
+	f.Ray.Status.Drivers, f.Ray.Status.RequestsResources = snapshot.InUse, true
+	checkWording(t, f.status(),
+		"Running: its 2 pods are scheduled. It is not idle, because a program has asked for workers with request_resources.")
+
+	head.GPUsUnusedSince, worker.GPUsUnusedSince = noon, noon
+	if idle := f.Idleness(); idle.Since.IsZero() || idle.Confirmed {
+		t.Errorf("got %+v, want the unused GPUs to be reported but not reclaimed", idle)
 	}
 }

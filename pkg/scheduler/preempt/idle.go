@@ -8,11 +8,12 @@ import (
 )
 
 // EvictIdle evicts as much of an idle gang as capmgr can stop without deleting anything: the elastic workers that it resizes,
-// and then the rest if the owner can be suspended. The policy of the queue allows that for non-preemptible gangs too.
-func (c Cluster) EvictIdle(g *gang.Info) (victims []*Victim) {
+// and then the rest if the owner can and may be suspended. The policy of the queue allows that for non-preemptible gangs too.
+func (c Cluster) EvictIdle(g *gang.Info, maySuspend bool) (victims []*Victim) {
 	resizes := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !c.Now.Before(g.Ray.FieldConflictUntil)
 	for _, v := range partsOf(g) {
-		canStop := v.Whole && g.Ray.Suspendable.UID != "" || !v.Whole && resizes
+		canStop := v.Whole && maySuspend && g.Ray.Suspendable.UID != "" ||
+			!v.Whole && resizes && !slices.ContainsFunc(v.Pods, (*snapshot.Pod).HasDriver)
 		if v = c.Victims.remaining(v); !canStop || v == nil || c.Victims.blocked(v.Pods) {
 			continue
 		}

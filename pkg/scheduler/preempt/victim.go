@@ -75,8 +75,8 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		if p.Started.After(v.Started) {
 			v.Started = p.Started
 		}
-		idle = idle && p.RayNode != nil && !p.RayNode.IdleSince.IsZero()
-		unused = unused && !p.GPUsUnusedSince.IsZero()
+		idle = idle && p.IsIdleRayNode()
+		unused = unused && p.GPUUse() == snapshot.NotInUse
 	}
 	v.cost = cost{
 		milliGPU: v.Request.MilliGPU,

@@ -43,7 +43,8 @@ func idlePolicy(s *scene, g *gang, d dice) bool {
 	}
 	at := g.arrival
 	for range d.between(1, 3) {
-		activity := oneOf(d, "idle", "idle", "idle", "idle", "training", "cpu-tasks", "driver-only", "outside-ray", "silent")
+		activity := oneOf(d, "idle", "idle", "idle", "idle", "idle",
+			"training", "cpu-tasks", "submitted-job", "head-actors", "driver-only", "outside-ray", "silent")
 		s.at(at, "activity %s %s", g.ref(), activity)
 		at += drawDelay(d)
 	}
