@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -51,7 +53,7 @@ type drainOrder struct {
 // drain.
 func (d *workerDrainer) drain(ctx context.Context, order drainOrder) ([]plan.RemovedWorker, error) {
 	var finishing []plan.RemovedWorker
-	busy, accepted := map[string]bool{}, map[string]bool{} // Both maps are keyed by replica.
+	busy, accepted := d.replicasInUse(order), map[string]bool{} // Both maps are keyed by replica.
 	for _, r := range order.workers {
 		replica := replicaOf(r)
 		if busy[replica] {
@@ -79,6 +81,21 @@ func (d *workerDrainer) drain(ctx context.Context, order drainOrder) ([]plan.Rem
 	return slices.DeleteFunc(slices.Clone(order.workers), func(r plan.RemovedWorker) bool {
 		return busy[replicaOf(r)]
 	}), nil
+}
+
+// replicasInUse returns the replicas that were chosen for being idle, but now use a GPU or run a driver. Ray would not refuse to drain them.
+func (d *workerDrainer) replicasInUse(order drainOrder) map[string]bool {
+	inUse := map[string]bool{}
+	for _, r := range order.workers {
+		if r.Drain != plan.DrainIdle || !d.isEnabled() {
+			continue
+		}
+		status, _ := d.heads.Last(order.cluster.UID)
+		if status.State.Drivers.RunOn(r.RayNode) || d.cache.GPUUse(types.UID(r.UID)) == snapshot.InUse {
+			inUse[replicaOf(r)] = true
+		}
+	}
+	return inUse
 }
 
 // drainRejoined drains a worker a second time if it has rejoined the Ray cluster. This can happen because a drained Ray node

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/retry"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -104,11 +105,18 @@ func (s *suspender) checkSuspendable(u *unstructured.Unstructured, step plan.Sus
 			return err
 		}
 	}
-	cluster := string(u.GetUID())
-	if g := s.cache.Gang(step.Gang.GangID()); g != nil && u.GetKind() == "RayJob" {
+	if step.Mode != snapshot.SuspendedIdle {
+		return nil
+	}
+	cluster, g := string(u.GetUID()), s.cache.Gang(step.Gang.GangID())
+	if g != nil && u.GetKind() == "RayJob" {
 		cluster = g.Ray.Cluster.UID
 	}
-	if step.Mode == snapshot.SuspendedIdle && !s.isClusterIdle(cluster) {
+	usesGPUs := func(p *snapshot.Pod) bool { return s.cache.GPUUse(types.UID(p.UID)) == snapshot.InUse }
+	if g != nil && slices.ContainsFunc(g.Members, usesGPUs) {
+		return stalef("its GPUs are in use")
+	}
+	if !s.isClusterIdle(cluster) {
 		return stalef("not idle, or the Ray head does not answer")
 	}
 	return nil
@@ -137,7 +145,7 @@ func (s *suspender) isClusterIdle(uid string) bool {
 		return false
 	}
 	status, ok := s.heads.Last(uid)
-	return ok && status.Fresh(s.now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 &&
+	return ok && status.Fresh(s.now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 && status.State.Drivers.Use == snapshot.NotInUse &&
 		!status.State.HasWork() && demand.BacklogOf(&status.State, nil).Feasible == ""
 }
 

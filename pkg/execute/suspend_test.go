@@ -135,6 +135,9 @@ func TestSuspendRayCluster(t *testing.T) {
 		}, false},
 		"head unavailable": {rayCluster(1), snapshot.SuspendedIdle,
 			func(s *rayEnv) { s.unavailable = true }, false},
+		"driver connected":      {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.drivers.Use = snapshot.InUse }, false},
+		"drivers unknown":       {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.drivers.Use = snapshot.UseUnknown }, false},
+		"GPU in use":            {rayCluster(1), snapshot.SuspendedIdle, (*rayEnv).useGPU, false},
 		"head not queried":      {rayCluster(1), snapshot.SuspendedIdle, func(s *rayEnv) { s.Heads = nil }, false},
 		"owned by a RayService": {rayCluster(1, of("RayService")), snapshot.SuspendedByPreemption, nil, false},
 	}
