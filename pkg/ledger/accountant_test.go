@@ -56,6 +56,19 @@ func TestIdlenessNeedsEvidence(t *testing.T) {
 		"Ray sees no work":          {idleInRay(true), Idle},
 		"the report of Ray is old":  {idleInRay(false), Used},
 		"Ray does not know the pod": {func(g *snapshot.Gang) { g.Ray.Status = &snapshot.RayStatus{Fresh: true} }, Used},
+		"only the agent sees work": {func(g *snapshot.Gang) {
+			idleInRay(true)(g)
+			g.Members[0].GPUsInUse = true
+		}, Used},
+		"only Ray sees work": {func(g *snapshot.Gang) {
+			idleInRay(true)(g)
+			g.Members[0].GPUsUnusedSince, g.Members[0].RayNode.IdleSince = start, time.Time{}
+		}, Used},
+		"a driver runs in the pod": {func(g *snapshot.Gang) {
+			idleInRay(true)(g)
+			g.Members[0].RayNode.HasDriver = true
+		}, Used},
+		"a finished job still uses its GPUs": {func(g *snapshot.Gang) { g.End, g.Members[0].GPUsInUse = &snapshot.End{}, true }, Used},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCluster(t)

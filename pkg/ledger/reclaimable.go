@@ -5,13 +5,13 @@ import "github.com/capmgr/capmgr/pkg/model/snapshot"
 // isReclaimable reports whether the workload of a share would have been suspended by now if its idle policy had the action
 // Reclaim. Elastic workers would have left earlier. They are counted late, so that the ledger never promises too much.
 func (f *fleet) isReclaimable(m *machine, s share) bool {
-	if s.gang == nil || s.gang.Ray.Suspendable.UID == "" || s.pod.GPUsUnusedSince.IsZero() {
+	if s.gang == nil || s.gang.Ray.Suspendable.UID == "" || s.pod.GPUUse() != snapshot.NotInUse {
 		return false
 	}
 	policy := snapshot.IdlePolicy{Action: snapshot.ReclaimAlways, After: f.idleAfter}
 	if q := f.snapshot.Queue(s.gang.Queue); q != nil && q.IdlePolicy.After > 0 {
 		policy.After = q.IdlePolicy.After
 	}
-	workersLeave := policy.ReclaimAt(s.gang.Idleness())
-	return !workersLeave.IsZero() && !f.isBefore(m, workersLeave.Add(snapshot.ReclaimNotice))
+	suspendable := policy.SuspendableAt(s.gang.Idleness())
+	return !suspendable.IsZero() && !f.isBefore(m, suspendable.Add(snapshot.ReclaimNotice))
 }

@@ -18,6 +18,7 @@ func TestReclaimable(t *testing.T) {
 		"the Queue allows longer": {func(*snapshot.Gang) {}, time.Hour, 40 * time.Minute},
 		"Ray has work":            {change: func(g *snapshot.Gang) { g.Ray.Status.HasWork = true }},
 		"the head is silent":      {change: func(g *snapshot.Gang) { g.Ray.Status.Fresh = false }},
+		"a driver is connected":   {change: func(g *snapshot.Gang) { g.Ray.Status.Drivers = snapshot.InUse }},
 		"there is no agent":       {change: func(g *snapshot.Gang) { g.Members[0].GPUsUnusedSince = time.Time{} }},
 		"it serves":               {change: func(g *snapshot.Gang) { g.RootOwner.Kind = "RayService" }},
 		"it cannot be suspended":  {change: func(g *snapshot.Gang) { g.Ray.Suspendable = snapshot.ObjectRef{} }},
@@ -28,7 +29,7 @@ func TestReclaimable(t *testing.T) {
 			c.addNode("n")
 			g := c.run("notebook", "a", 4, "n")
 			g.Groups[0].Name, g.Members[0].Group = "head", "head"
-			g.Ray = snapshot.RayWorkload{Cluster: g.Ref(), Suspendable: g.Ref(), Status: &snapshot.RayStatus{Fresh: true}}
+			g.Ray = snapshot.RayWorkload{Cluster: g.Ref(), Suspendable: g.Ref(), Status: &snapshot.RayStatus{Fresh: true, Drivers: snapshot.NotInUse}}
 			g.Members[0].GPUsUnusedSince, g.Members[0].RayNode = start, &snapshot.RayNode{IdleSince: start}
 			test.change(g)
 

@@ -91,7 +91,7 @@ func (f *fleet) shareOf(p *snapshot.Pod) (share, bool) {
 		s.owner = f.ownerOfPod(p)
 	}
 	switch _, wasEvicted := f.evicted[p.Gang]; {
-	case isIdle(p, s.gang):
+	case useOf(p, s.gang) == snapshot.NotInUse:
 		s.category = Idle
 	case isLeaving(p) && (wasEvicted || p.LosesNode) && s.gang != nil && !savesWork(s.gang, p):
 		s.category = Lost
@@ -99,12 +99,16 @@ func (f *fleet) shareOf(p *snapshot.Pod) (share, bool) {
 	return s, true
 }
 
-// isIdle reports whether a pod is known to make no use of what it holds. Its gang may be nil.
-func isIdle(p *snapshot.Pod, g *snapshot.Gang) bool {
-	if !p.GPUsUnusedSince.IsZero() {
-		return true
+// useOf combines all evidence of whether a pod uses what it holds. Its gang may be nil.
+func useOf(p *snapshot.Pod, g *snapshot.Gang) snapshot.Use {
+	if g == nil {
+		return p.GPUUse()
 	}
-	return g != nil && (g.End != nil || g.Ray.Status != nil && g.Ray.Status.Fresh && p.RayNode != nil && !p.RayNode.IdleSince.IsZero())
+	use := max(p.GPUUse(), g.RayUseOf(p))
+	if g.End != nil {
+		return max(use, snapshot.NotInUse)
+	}
+	return use
 }
 
 // unheldShare returns the owner and category of the part of a machine that no pod holds.
