@@ -221,11 +221,14 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 // idleClusterAfter is how long a Ray cluster must be idle before it is reported. It is long enough for interactive users to take a break.
 const idleClusterAfter = 30 * time.Minute
 
-// checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and have no idle timeout.
+// checkIdleCluster finds Ray clusters that hold GPUs, run nothing, and will not be suspended by an idle timeout.
 func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 	since := g.RayIdleSince()
-	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter ||
-		g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0 || g.Ray.ServesTraffic {
+	if since.IsZero() || f.Snapshot.Now.Sub(since) < idleClusterAfter || g.Ray.ServesTraffic {
+		return
+	}
+	hasTimeout, drivers := g.Ray.IdleTimeout > 0 || g.Ray.IdleTermination.After > 0, g.Ray.Status.Drivers
+	if hasTimeout && drivers == snapshot.NotInUse {
 		return
 	}
 	gpus, hourly := heldBy(f.Snapshot, g)
@@ -239,6 +242,12 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 		Help:  message.Plain("Give it an idle timeout, so that capmgr suspends it"),
 		Command: kubectl(WorkloadPermission("patch", g.Ray.Cluster), "annotate", "raycluster", g.Ray.Cluster.Name,
 			"capmgr.io/idle-timeout=30m"),
+	}
+	if drivers == snapshot.InUse {
+		p.Cause = message.Format("%s holds %s and runs only a driver", workload(g.Ref()), snapshot.FormatGPUs(gpus))
+	}
+	if hasTimeout || drivers == snapshot.InUse {
+		p.Help, p.Command = message.Format("Ask its owners in namespace %s whether they still need it", g.Namespace), f.explainCommand(g)
 	}
 	p.Effect = f.costSince(hourly, since)
 	f.add("idle/"+string(g.ID), p)

@@ -25,6 +25,7 @@ func All() []Incident {
 		{"webhook-without-certificate", "webhook has no certificate", in(webhookWithoutCertificate)},
 		{"two-schedulers", "default-scheduler also allocates GPUs", in(twoSchedulers)},
 		{"idle-cluster", "notebook holds 8 GPUs and runs nothing", in(idleCluster)},
+		{"connected-notebook", "notebook holds 8 GPUs and runs only a driver", in(connectedNotebook)},
 		{"finished-job", "finetune has finished but still holds 8 GPUs", in(finishedJob)},
 		{"stuck-drain", "cannot be drained", in(stuckDrain)},
 		{"account-quota", "account's quota for on-demand G instances is used up", in(accountQuota)},
@@ -109,10 +110,16 @@ func finishedJob(c *cluster) {
 
 func idleCluster(c *cluster) {
 	gang := c.addGang("notebook", "speech", 2, 4, 40*time.Hour, c.addNodes(c.NodeGroups[0], 2)...)
-	gang.Ray.Status = &snapshot.RayStatus{Fresh: true}
+	gang.Ray.Status = &snapshot.RayStatus{Fresh: true, Drivers: snapshot.NotInUse}
 	for _, p := range gang.Members {
 		p.RayNode = &snapshot.RayNode{ID: p.UID, IdleSince: Now.Add(-33 * time.Hour)}
 	}
+}
+
+func connectedNotebook(c *cluster) {
+	idleCluster(c)
+	gang := c.Gangs[len(c.Gangs)-1]
+	gang.Ray.IdleTimeout, gang.Ray.Status.Drivers = 30*time.Minute, snapshot.InUse
 }
 
 func stuckDrain(c *cluster) {
