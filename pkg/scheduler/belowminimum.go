@@ -101,7 +101,7 @@ func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 		return time.Time{}
 	case d.keepsPurchase(o.Info):
 		return time.Time{}
-	case o.WasComplete && len(o.NotCreated) > 0, d.isHeldUpByQueue(o.Info):
+	case o.WasComplete && (len(o.NotCreated) > 0 || d.isHeldUpByQueue(o.Info)):
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
 	}
 	return o.BelowMinimumSince.Add(o.BelowMinimumGrace)
