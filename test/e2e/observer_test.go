@@ -61,7 +61,7 @@ func TestObserver(t *testing.T) {
 		}
 	}
 	before := observer.waitForUsage(t, "GPUs that are idle", func(r *usage.Report) bool { return r.Total.Categories["idle"].Cost > 0 })
-	checkObservedUsage(t, before)
+	checkObservedUsage(t, before, false)
 	observer.checkPagesAndMetrics(t)
 	if log, _ := os.ReadFile(observer.LogPath); strings.Contains(string(log), "forbidden") {
 		t.Errorf("the observer has tried something that its role does not allow:\n%s", log)
@@ -74,7 +74,7 @@ func TestObserver(t *testing.T) {
 	}
 	stopped := time.Now()
 	after := scheduler.waitForUsage(t, "the ledger to continue", func(r *usage.Report) bool { return r.To.After(stopped) })
-	checkObservedUsage(t, after)
+	checkObservedUsage(t, after, true)
 	if !after.LedgerBegan.Equal(before.LedgerBegan) || after.Total.Categories["idle"].Cost < before.Total.Categories["idle"].Cost {
 		t.Errorf("the observer has reported %+v, and the scheduler reports %+v", before, after)
 	}
@@ -164,7 +164,7 @@ func (b *controlPlane) runObservedWorkloads(t *testing.T) (proxyURL string) {
 }
 
 // checkObservedUsage checks that each second of the node is charged exactly once, at its list price, to the workloads on it.
-func checkObservedUsage(t *testing.T, r *usage.Report) {
+func checkObservedUsage(t *testing.T, r *usage.Report, hasTakenOver bool) {
 	t.Helper()
 	listed, _ := catalog.Lookup("g5.12xlarge")
 	hours := r.To.Sub(r.From).Hours()
@@ -172,6 +172,9 @@ func checkObservedUsage(t *testing.T, r *usage.Report) {
 	got := map[string]float64{}
 	for _, row := range r.Rows {
 		got[fmt.Sprintf("%s %s/%s in %s", row.Kind, row.Namespace, row.Name, row.Queue)] += float64(row.Cost) / 1e6
+	}
+	if hasTakenOver { // Since then, the running RayCluster has counted for the default queue.
+		got["RayCluster default/notebook in "] += got["RayCluster default/notebook in default"]
 	}
 	for name, held := range gpus {
 		if want := hours * listed.PricePerHour * held / 4; math.Abs(got[name]-want) > 1e-4 {
