@@ -328,7 +328,8 @@ func (s *search) Cost() []int64 {
 		}
 	}
 	return []int64{
-		withinQuota, int64(all.unfinished), int64(all.overRestarts), int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
+		withinQuota, int64(all.unfinished), int64(all.highPriority), int64(all.overRestarts),
+		int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
 		work, int64(all.whole), all.milliCPU, all.priority, int64(all.restarts),
 	}
 }

@@ -90,6 +90,9 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	if whole {
 		v.cost.whole, v.cost.restarts = 1, g.Restarts
 	}
+	if whole && g.LacksQuota && g.End == nil {
+		v.cost.highPriority = 1
+	}
 	switch {
 	case idle:
 	case unused:
@@ -117,6 +120,7 @@ func (v *Victim) isSame(o *Victim) bool { return v.Whole == o.Whole && v.Pods[0]
 // decides.
 type cost struct {
 	unfinished    int   // This is 0 if all victims have finished, and 1 otherwise.
+	highPriority  int   // This counts the gangs that stop although they would be non-preemptible if their queue had a quota.
 	overRestarts  int   // This counts the working gangs that would be restarted more than maxRestarts times.
 	whole         int   // This counts the gangs that stop.
 	busy          int   // A victim adds 0 if nothing runs in it, 1 if it does not use its GPUs, and 2 otherwise.
@@ -131,7 +135,7 @@ type cost struct {
 }
 
 func (c cost) compare(o cost) int {
-	return cmp.Or(cmp.Compare(c.unfinished, o.unfinished), cmp.Compare(c.overRestarts, o.overRestarts),
+	return cmp.Or(cmp.Compare(c.unfinished, o.unfinished), cmp.Compare(c.highPriority, o.highPriority), cmp.Compare(c.overRestarts, o.overRestarts),
 		cmp.Compare(c.whole, o.whole), cmp.Compare(c.busy, o.busy),
 		cmp.Compare(c.queuePriority, o.queuePriority), cmp.Compare(c.milliGPU, o.milliGPU),
 		cmp.Compare(c.milliCPU, o.milliCPU), cmp.Compare(c.priority, o.priority), cmp.Compare(c.restarts, o.restarts),
@@ -139,7 +143,8 @@ func (c cost) compare(o cost) int {
 }
 
 func (c cost) plus(o cost) cost {
-	return cost{max(c.unfinished, o.unfinished), c.overRestarts + o.overRestarts, c.whole + o.whole, c.busy + o.busy,
+	return cost{max(c.unfinished, o.unfinished), c.highPriority + o.highPriority, c.overRestarts + o.overRestarts,
+		c.whole + o.whole, c.busy + o.busy,
 		max(c.queuePriority, o.queuePriority), c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
 		c.priority + o.priority, c.restarts + o.restarts, min(c.youngest, o.youngest)}
 }
