@@ -29,19 +29,10 @@ func (d *decision) refusalOfQueue(g *gang.Info) *facts.Result {
 	return nil
 }
 
-// isAboveLimit reports whether the pods that run in a gang's queue, or in an ancestor, already exceed its limit for a requested resource.
-func (d *decision) isAboveLimit(g *gang.Info, request snapshot.Resources) bool {
-	for q := d.queues.ByName[g.Queue]; q != nil; q = q.Parent {
-		if q.Limit.Exceeded(q.Occupied.Sub(q.Leaving), request) != snapshot.NumDimensions {
-			return true
-		}
-	}
-	return false
-}
-
 // isHeldUpByQueue reports whether the queue of a gang is in a state in which the gang could not have started.
 func (d *decision) isHeldUpByQueue(g *gang.Info) bool {
-	return d.refusalOfQueue(g) != nil || d.isAboveLimit(g, g.Requested)
+	_, isAboveLimit := d.queues.ByName[g.Queue].AboveLimitSince(g.Requested)
+	return isAboveLimit || d.refusalOfQueue(g) != nil
 }
 
 // keepsPurchase reports whether nodes are kept for pods of a gang that its queue or its budget does not let start at the moment. That ends
@@ -59,7 +50,8 @@ func (d *decision) keepsPurchase(g *gang.Info) bool {
 // evict the whole excess in addition to what it needs, so a single pod could stop all work of a team for a mistyped limit.
 func (d *decision) awaitsLimitCorrection(item *queue.Item) bool {
 	g := item.Gang
-	return d.isAboveLimit(g, item.Request) && (d.purchases[g.ID] != nil || !d.hasPassed(g.WaitingSince().Add(snapshot.CorrectionTime)))
+	since, isAbove := d.queues.ByName[g.Queue].AboveLimitSince(item.Request)
+	return isAbove && (d.purchases[g.ID] != nil || !d.hasPassed(since.Add(snapshot.CorrectionTime)))
 }
 
 // sparingWarmNodes leaves out the terminations of idle nodes if a queue that keeps nodes warm has just gone missing. Warm nodes have usually

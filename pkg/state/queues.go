@@ -106,6 +106,10 @@ func (c *queueCache) convertQueues(now time.Time) []*snapshot.Queue {
 				Memory:   convert.number("memory.overQuotaWeight", r.Memory.OverQuotaWeight, 1000),
 			}
 		}
+		out.LimitSince = now
+		if old := find(c.published, name, queueName); old != nil && old.Limit == out.Limit && old.Parent == out.Parent {
+			out.LimitSince = old.LimitSince
+		}
 		queues = append(queues, out)
 	}
 	slices.SortFunc(queues, func(x, y *snapshot.Queue) int { return strings.Compare(x.Name, y.Name) })

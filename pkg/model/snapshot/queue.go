@@ -17,6 +17,8 @@ type Queue struct {
 	Quota    ResourceLimit // Quota is what the queue is guaranteed. Unlimited guarantees everything.
 	Weight   Resources     // Weight is the queue's over-quota weight among its siblings, in thousandths.
 	Limit    ResourceLimit // Limit is the most that the queue may use.
+	// LimitSince is when this manager first saw the present Limit.
+	LimitSince time.Time
 
 	// PreemptMinRuntime is how long new work is protected from preemption within the queue. If it is nil, it is inherited.
 	PreemptMinRuntime *time.Duration

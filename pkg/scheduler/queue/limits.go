@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"time"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -109,4 +111,16 @@ func Branches(a, b *Queue) (x, y *Queue) {
 		a, b = a.Parent, b.Parent
 	}
 	return a, b
+}
+
+// AboveLimitSince returns the last change of a limit among the queue and its ancestors, if the running pods exceed one of these limits for a
+// requested resource. Otherwise, it returns false. The queue may be nil.
+func (q *Queue) AboveLimitSince(request snapshot.Resources) (since time.Time, isAbove bool) {
+	for ; q != nil; q = q.Parent {
+		isAbove = isAbove || q.Limit.Exceeded(q.Occupied.Sub(q.Leaving), request) != snapshot.NumDimensions
+		if q.LimitSince.After(since) {
+			since = q.LimitSince
+		}
+	}
+	return since, isAbove
 }
