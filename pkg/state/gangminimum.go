@@ -56,6 +56,7 @@ func (r *gangRecord) setMinimum(g *snapshot.Gang, now time.Time) {
 		complete = complete && bound[grp.Name]+len(grp.Expected) >= grp.Min
 	}
 	if !complete && !known {
+		acceptPartialStart(g, bound)
 		return // Another scheduler bound the gang, and the minimum that it used is unknown.
 	}
 	r.minimum = current
