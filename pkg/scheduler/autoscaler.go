@@ -22,7 +22,7 @@ func (d *decision) awaitAutoscaler(item *queue.Item) facts.Result {
 	if len(theirs) == 0 || !d.mayAskAutoscaler(item) {
 		return facts.Result{}
 	}
-	wait, checkpoint := d.autoscalerWaits.Of(item.Gang, item.Unit), d.journal.Checkpoint()
+	wait, checkpoint, evictions := d.autoscalerWaits.Of(item.Gang, item.Unit), d.journal.Checkpoint(), len(d.evictions)
 	if wait.IsNew && d.needsNoAutoscaler(item, own, theirs) {
 		return facts.Result{}
 	}
@@ -36,11 +36,14 @@ func (d *decision) awaitAutoscaler(item *queue.Item) facts.Result {
 		return facts.Result{}
 	case !slices.ContainsFunc(unplaced, func(p *snapshot.Pod) bool { return !p.Expected }):
 		return result // The autoscaler cannot see these pods, and they are not created until the others run.
-	case result.Victims != nil, wait.Timeouts > 0:
-		// Victims keep working until the autoscaler's nodes have come. After a timeout, nothing is bought before then either, or GPUs would
-		// be paid for in vain again and again.
+	case wait.Timeouts > 0, result.Relocated:
+		// After a timeout, the nodes may never come, and GPUs that are kept until then would be paid for in vain again and again. Other pods
+		// are not moved before the nodes have come either.
 		d.journal.Rollback(checkpoint)
 		result, unplaced = facts.Result{}, d.placeOnUsable(item, theirs)
+	case result.Victims != nil: // The victims keep working until the nodes have come, but no other gang may count on them.
+		d.evictions = d.evictions[:evictions]
+		result = d.evictLater(facts.Result{Purchase: result.Purchase, Progress: result.Progress}, result.Victims)
 	}
 	result.Reason, result.Holds, result.ETA = plan.WaitingForNodes, true, time.Time{}
 	result.Autoscaler = &facts.Autoscaler{Wait: wait, Unplaced: unplaced}
