@@ -178,6 +178,12 @@ func (d *decision) autoscalerTimeout(item *queue.Item) *facts.Autoscaler {
 	return nil
 }
 
+// awaitsAutoscalerFirst reports whether non-preemptible pods ask the autoscaler before they evict. They do if they need no GPUs. Such nodes
+// come quickly, and since quotas for CPUs are rarely set, a priority alone would let any such pod stop a whole gang.
+func awaitsAutoscalerFirst(item *queue.Item) bool {
+	return item.Gang.NonPreemptible && !item.Gang.HasPreemptionDelay && item.Request.MilliGPU == 0
+}
+
 // evictIfOverdue evicts for an item that has waited for the autoscaler for long enough: beyond a timeout, or for the preemptionDelay of its
 // queue.
 func (d *decision) evictIfOverdue(item *queue.Item) facts.Result {
