@@ -44,6 +44,9 @@ type Wait struct {
 	TimedOut bool      // TimedOut is true from Deadline on.
 }
 
+// HasFailed reports whether this wait or the one before it has timed out.
+func (w *Wait) HasFailed() bool { return w.TimedOut || w.Timeouts > 0 }
+
 // AutoscalerWaits holds the recorded waits that still apply.
 type AutoscalerWaits struct {
 	snapshot *snapshot.Snapshot
@@ -84,16 +87,16 @@ func (all *AutoscalerWaits) Of(g *gang.Info, u *gang.Unit) Wait {
 	return w
 }
 
-// TimedOut returns the waits that have ended without nodes, in no particular order.
-func (all *AutoscalerWaits) TimedOut() (ended []Wait) {
+// Failed returns the waits that record a timeout, in no particular order.
+func (all *AutoscalerWaits) Failed() (failed []Wait) {
 	for _, waits := range all.byGang {
 		for _, w := range waits {
-			if w.TimedOut {
-				ended = append(ended, w)
+			if w.HasFailed() {
+				failed = append(failed, w)
 			}
 		}
 	}
-	return ended
+	return failed
 }
 
 func (all *AutoscalerWaits) withTimes(w snapshot.AutoscalerWait) Wait {

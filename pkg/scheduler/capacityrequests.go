@@ -317,19 +317,22 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 // longer than the queue's preemptionDelay, the gang may also evict other work. That delay counts from the purchase, which may be much later
 // than the creation of the gang, so nothing is evicted for a gang whose nodes arrive in time.
 func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
-	if o.Result.Reason != plan.WaitingForNodes || o.Result.Progress == nil {
+	progress, awaitsAutoscaler := o.Result.Progress, o.Result.AwaitsAutoscaler() && o.Result.Purchase == nil
+	if o.Result.Reason != plan.WaitingForNodes || (progress == nil && !awaitsAutoscaler) {
 		return
 	}
 	checkpoint := d.journal.Checkpoint()
 	d.unplace(o.Result.Placed)
 	d.queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
 	strategies := []strategy{d.useFree}
-	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(o.Result.Progress.Since.Add(delay)) {
+	if progress == nil {
+		strategies = d.waysBeforeAutoscaler(item)
+	} else if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(progress.Since.Add(delay)) {
 		strategies = append(strategies, d.evict)
 	}
 	spent := d.nodes.Spent
 	result := d.try(item, facts.Result{}, strategies...)
-	if result.Holds && (result.Victims != nil || !d.waitsForOwnNodes(item, o.Result.Progress, d.nodes.Spent-spent)) {
+	if result.Holds && (result.Victims != nil || progress == nil || !d.waitsForOwnNodes(item, progress, d.nodes.Spent-spent)) {
 		d.record(item, result)
 		return
 	}

@@ -24,6 +24,7 @@ const (
 	lostMembers              // The gang runs with fewer pods than its minimum.
 	granted                  // The gang was granted more workers, and they are being created.
 	purchased                // Nodes have been bought for the gang.
+	requested                // The cluster's autoscaler has been asked for the gang's nodes.
 	planned                  // The last decision reserved capacity for the gang, or promised it booting nodes (see claimBooting).
 	unclaimed
 )
@@ -43,6 +44,8 @@ func (d *decision) claimOf(g *gang.Info) claim {
 		return granted
 	case d.purchases[g.ID] != nil:
 		return purchased
+	case !g.HasMinimum && d.expectsNodes(g, nil):
+		return requested
 	case g.HasReservation:
 		return planned
 	}
@@ -52,7 +55,7 @@ func (d *decision) claimOf(g *gang.Info) claim {
 // scheduleClaims gives gangs the capacity that they have a claim to. They get anything beyond that when it is their queue's turn. It also
 // adds the next elastic unit of each running gang to its queue.
 func (d *decision) scheduleClaims() {
-	if len(d.started) == 0 && len(d.snapshot.CapacityRequests) == 0 && len(d.snapshot.Relocations) == 0 {
+	if s := d.snapshot; len(d.started)+len(s.CapacityRequests)+len(s.Relocations)+len(s.Autoscaler.Waits) == 0 {
 		return // No gang can have a claim, so the pass over all gangs is not needed.
 	}
 	d.holdForRelocated()
@@ -155,7 +158,7 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case d.purchases[g.ID] != nil && item.Unit == nil:
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitAutoscaler, d.holdForPurchase)
 		default:
-			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.useFree), d.awaitTerminating, d.awaitOwn)
+			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.useFree), d.awaitTerminating, d.awaitOwn, d.keepAwaiting)
 		}
 		if !result.Holds {
 			if c == planned && result.OverBudget == nil {
@@ -250,7 +253,7 @@ const claimAfter = 5 * time.Minute
 // taken those away from it.
 func (d *decision) claimBooting(o *facts.Outcome) {
 	r := &o.Result
-	if r.AwaitsAutoscaler() { // If other gangs take its nodes, the autoscaler adds more.
+	if r.AwaitsAutoscaler() { // The wait itself is its claim.
 		return
 	}
 	if r.Holds && r.Purchase == nil && r.Progress == nil && (slices.ContainsFunc(r.Placed, d.isOnSpareNode) ||

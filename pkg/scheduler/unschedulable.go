@@ -29,7 +29,7 @@ func (d *decision) writeForAutoscaler(tried []*facts.Outcome) {
 			}
 		}
 	}
-	for _, w := range d.autoscalerWaits.TimedOut() { // These come last, so that a new wait replaces them.
+	for _, w := range d.autoscalerWaits.Failed() { // These come last, so that a new wait replaces them.
 		waits = append(waits, w.AutoscalerWait)
 		d.requeueAt(w.RetryAt)
 	}

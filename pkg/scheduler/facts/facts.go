@@ -66,9 +66,6 @@ type Autoscaler struct {
 	Unplaced []*snapshot.Pod
 }
 
-// HasFailed reports whether this wait or the one before it has timed out.
-func (a *Autoscaler) HasFailed() bool { return a.TimedOut || a.Timeouts > 0 }
-
 // AwaitsAutoscaler reports whether capacity is held for pods until the cluster's autoscaler has added the rest.
 func (r *Result) AwaitsAutoscaler() bool { return r.Holds && r.Autoscaler != nil }
 
