@@ -40,3 +40,11 @@ func (x *Explainer) autoscalerSteps(a *facts.Autoscaler) (action, advice message
 	}
 	return message.Format("It starts when the nodes are usable. If that takes until %s, capmgr tries other ways", x.clock(a.Deadline)), advice
 }
+
+// ToResume says why a suspended gang is resumed.
+func ToResume(r *facts.Result) message.Text {
+	if r.AwaitsAutoscaler() {
+		return message.Plain("the cluster's autoscaler adds nodes only for pods that exist")
+	}
+	return capacityAvailable
+}

@@ -27,9 +27,6 @@ func SetReasons(s *snapshot.Snapshot, steps []plan.Step) {
 		case plan.SetMaxReplicas:
 			step.Reason = resizeText(s.Gang(step.Gang.GangID()), step.Name, step.Cause, step.Reason)
 			steps[k] = step
-		case plan.Resume:
-			step.Reason = capacityAvailable
-			steps[k] = step
 		case plan.Suspend:
 			if step.Reason.IsZero() {
 				step.Reason = suspensionText(s, step)
