@@ -110,7 +110,7 @@ func (d *decision) satisfyInTurn(turns []turn) {
 		}
 		d.unplace(placeholders[t.gang])
 		d.satisfy(t.claim, t.gang)
-		if o := d.outcome(t.gang); t.claim < purchased && onlyHolds(o) {
+		if o := d.outcome(t.gang); (t.claim < purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o) {
 			d.holders = append(d.holders, o)
 		}
 		if t.claim < purchased && d.purchases[t.gang.ID] != nil { // The gang has a second turn for the nodes that it bought.

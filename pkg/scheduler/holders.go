@@ -21,6 +21,11 @@ func onlyHolds(o *facts.Outcome) bool {
 		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
 }
 
+// onlyAwaitsAutoscaler reports whether a gang holds capacity for nothing but nodes of the cluster's autoscaler. Nobody has promised these.
+func onlyAwaitsAutoscaler(o *facts.Outcome) bool {
+	return o.Result.AwaitsAutoscaler() && o.Result.Progress == nil && len(o.Running) == 0
+}
+
 // scheduleOverHolders schedules an item. If other gangs are in its way with capacity that they only hold, it tries again without them. It
 // returns the holders that have given way, which the caller has to schedule again.
 func (d *decision) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
@@ -60,18 +65,21 @@ func evictedPods(victims []*preempt.Victim) (pods int) {
 }
 
 // holdersInTheWay returns the gangs whose held capacity may improve the result of an item. These are its victims, which it evidently
-// outranks. If the item has found no capacity, they are all holders that it outranks.
+// outranks. If the item has found no capacity, they are all holders that it outranks. A gang that only awaits the
+// autoscaler loses no work, so it also gives way before anybody else is evicted.
 func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
 	for _, v := range r.Victims {
 		if o := d.outcomes[v.Gang]; o != nil && !r.Relocated && d.canGiveWay(o) && !slices.Contains(holders, o) {
 			holders = append(holders, o)
 		}
 	}
-	if len(d.holders) == 0 || r.Holds || item.Unit != nil || !r.WaitsForCapacity() || !d.mayStopWork(item) {
+	waits := !r.Holds && r.WaitsForCapacity()
+	if len(d.holders) == 0 || item.Unit != nil || (!waits && r.Victims == nil) {
 		return holders
 	}
+	mayTakeAny := waits && d.mayStopWork(item)
 	for _, h := range d.holders {
-		if d.outranks(item, h.Info) && d.canGiveWay(h) {
+		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && d.outranks(item, h.Info) && d.canGiveWay(h) {
 			holders = append(holders, h)
 		}
 	}
