@@ -289,7 +289,7 @@ func (b *rayGangBuilder) addSubmitter(g *snapshot.Gang, template *corev1.Pod) {
 // setTemplate completes the template of a group. An existing pod is the better template, because admission webhooks
 // have changed it.
 func (b *rayGangBuilder) setTemplate(g *snapshot.Gang, grp *snapshot.Subgroup) {
-	object := grp.Template.Object
+	object := withGPUToleration(grp.Template.Object)
 	b.markOutdatedPods(g, grp.Name, object)
 	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == grp.Name }); k >= 0 {
 		object = withoutNode(g.Members[k].Object)

@@ -12,7 +12,6 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 	"github.com/capmgr/capmgr/pkg/workload/owners"
@@ -187,12 +186,7 @@ func blueprintOfTemplate(template *corev1.PodTemplateSpec, namespace string) *co
 	p.Namespace = namespace
 	p.Spec.Volumes = slices.DeleteFunc(p.Spec.Volumes, func(v corev1.Volume) bool { return v.PersistentVolumeClaim == nil })
 	snapshot.SetDefaultRequests(&p.Spec)
-	if fit.Requests(p).MilliGPU > 0 { // EKS and GKE add this toleration when the pod is created.
-		p.Spec.Tolerations = append(p.Spec.Tolerations, corev1.Toleration{
-			Key: string(v1alpha1.GPUResource), Operator: corev1.TolerationOpExists, Effect: corev1.TaintEffectNoSchedule,
-		})
-	}
-	return p
+	return withGPUToleration(p)
 }
 
 // blueprintOf returns a pod like an existing one, as it would be before its creation and any resize. It has no ephemeral volumes,
