@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/manager"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/util/version"
 )
@@ -77,6 +79,13 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		Now:       time.Now,
 		Leader: func(ctx context.Context) (string, error) {
 			return leader(ctx, c, config.LeaderElection, time.Now())
+		},
+		FindAutoscaler: func(ctx context.Context) (string, error) {
+			objects, err := dynamic.NewForConfig(rc)
+			if err != nil {
+				return "", err
+			}
+			return kube.FindAutoscaler(ctx, objects)
 		},
 		InspectGroups: groupInspector(config),
 		FindAbandoned: func(ctx context.Context) ([]cloud.AbandonedGroup, error) { return findAbandoned(ctx, c, config) },

@@ -49,7 +49,7 @@ func TestEKSInitWithNodePools(t *testing.T) {
 		*c.Limits.MaxHourlyCost != dollars(5) || *c.Defaults.Scaling.MaxGPUs != 4 {
 		t.Errorf("got the configuration:\n%s", &out)
 	}
-	for _, want := range []string{"cpu is skipped", "static is skipped", "gpu has no taint"} {
+	for _, want := range []string{"cpu is skipped", "static is skipped", "gpu has no taint", "Karpenter keeps adding nodes"} {
 		if !strings.Contains(notes.String(), want) {
 			t.Errorf("no %q in:\n%s", want, &notes)
 		}

@@ -30,6 +30,8 @@ type Doctor struct {
 	InspectGroups func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error)
 	// Karpenter is the provider for NodePools. All of its writes must be dry runs.
 	Karpenter cloud.Provider
+	// FindAutoscaler returns the name of the cluster's own autoscaler, or "" if there is none.
+	FindAutoscaler func(context.Context) (string, error)
 	// FindQueue looks up the queue for interruption notices. It is nil if no such queue is configured.
 	FindQueue func(context.Context) error
 	// FindAbandoned returns the instances that capmgr launched and no longer manages. If it is nil, they are not checked.
@@ -94,6 +96,9 @@ type check struct {
 	run  func(*Doctor, context.Context) ([]Finding, error)
 }
 
+// passedAs has longer names for the checks whose name alone would not say what it means that they have passed.
+var passedAs = map[string]string{autoscalerCheck: noAutoscaler}
+
 // checks returns the checks that apply to the installation and its configuration.
 func (d *Doctor) checks() []check {
 	checks := []check{
@@ -112,6 +117,7 @@ func (d *Doctor) checks() []check {
 		{"tokens of Ray heads", (*Doctor).checkRayTokens},
 		{"webhook", (*Doctor).checkWebhook},
 		{"other schedulers", (*Doctor).checkSchedulers},
+		{autoscalerCheck, (*Doctor).checkAutoscaler},
 		{"GPUs of nodes", (*Doctor).checkGPUs},
 		{"taints of nodes", (*Doctor).checkTaints},
 	}...)
@@ -149,7 +155,7 @@ func (d *Doctor) Run(ctx context.Context) Report {
 			findings = append(findings, Finding{Severity: Unknown, Message: "could not check: " + err.Error()})
 		}
 		if len(findings) == 0 {
-			report.Passed = append(report.Passed, c.name)
+			report.Passed = append(report.Passed, cmp.Or(passedAs[c.name], c.name))
 		}
 		for _, f := range findings {
 			f.Check = c.name

@@ -185,9 +185,10 @@ func (s *setup) run(t *testing.T) Report {
 	}
 	d := &Doctor{
 		Config: s.config, API: testAPI{builder.Build(), s}, Now: func() time.Time { return now },
-		Karpenter:  s.karpenter,
-		Leader:     func(context.Context) (string, error) { return s.leader, nil },
-		AskManager: func(context.Context) (Access, error) { return Access{}, nil },
+		Karpenter:      s.karpenter,
+		Leader:         func(context.Context) (string, error) { return s.leader, nil },
+		FindAutoscaler: func(context.Context) (string, error) { return "", nil },
+		AskManager:     func(context.Context) (Access, error) { return Access{}, nil },
 		InspectGroups: func(_ context.Context, groups []cloud.GroupConfig) ([]aws.GroupSettings, error) {
 			if len(groups) != len(s.groups) || groups[0].CloudName != "ray-g5-xlarge-us-east-1a" {
 				t.Errorf("unexpected groups: %+v", groups)

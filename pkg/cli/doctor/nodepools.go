@@ -25,6 +25,8 @@ const (
 	autoModeNodeClassLabel = "eks.amazonaws.com/nodeclass"
 )
 
+const addTaintRemedy = "Add the taint " + v1alpha1.GPUResource + ":NoSchedule to the NodePool, and a toleration to your workloads"
+
 // poolGroups returns the node groups that use the karpenter provider. They are read only once.
 func (d *Doctor) poolGroups(ctx context.Context) ([]observedGroup, error) {
 	configured := d.groupsOf(v1alpha1.ProviderKarpenter)
@@ -108,8 +110,9 @@ func CheckNodePool(name string, g cloud.NodeGroup) (findings []Finding) {
 		findings = append(findings, Finding{
 			Severity: Info,
 			Object:   "nodepool/" + name,
-			Message:  "has no taint, so other pods can take the nodes that capmgr launches for a gang, and keep them running",
-			Remedy:   "Add the taint " + v1alpha1.GPUResource + ":NoSchedule to the NodePool, and a toleration to your workloads",
+			Message: "has no taint, so other pods can take the nodes that capmgr launches for a gang, and keep them running. " +
+				"Karpenter may also add GPU nodes for Ray heads, and no budget limits these nodes",
+			Remedy: addTaintRemedy,
 		})
 	}
 	return findings
