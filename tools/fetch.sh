@@ -15,7 +15,7 @@ output=${CAPMGR_OUTPUT:-$here/../_output}
 mkdir -p "$output"/{bin,downloads}
 output=$(cd -- "$output" && pwd)
 oldest=34 newest=37
-kubernetes=(kube-apiserver kube-controller-manager kubectl)
+kubernetes=(kube-apiserver kube-controller-manager kubectl kube-scheduler)
 
 # minor PROGRAM prints the minor version of a Kubernetes program, or nothing if it cannot be determined.
 minor() {
@@ -36,8 +36,8 @@ link() {
   echo "${1##*/}: using $1"
 }
 
-# take DIRECTORIES links the missing programs from a colon-separated list of directories. The API server and the
-# controller manager must have the same minor version.
+# take DIRECTORIES links the missing programs from a colon-separated list of directories. All Kubernetes programs
+# except kubectl must have the same minor version.
 take() {
   local name path version paths=() versions=()
   if ! has etcd && path=$(PATH=$1 type -P etcd) && [[ $("$path" --version) == 'etcd Version: 3.'[5-9]* ]]; then
@@ -49,8 +49,8 @@ take() {
     version=$(minor "$path")
     ((${version:-0} >= oldest && ${version:-0} <= newest)) || return 0
     paths+=("$path") versions+=("$version")
+    [[ $name == kubectl ]] || ((version == versions[0])) || return 0
   done
-  ((versions[0] == versions[1])) || return 0
   for path in "${paths[@]}"; do link "$path"; done
 }
 
@@ -81,7 +81,11 @@ install_packages() {
 }
 
 ! has etcd "${kubernetes[@]}" || exit 0
-take "${KUBEBUILDER_ASSETS:-/usr/local/kubebuilder/bin}:$PATH"
+installed=${KUBEBUILDER_ASSETS:-/usr/local/kubebuilder/bin}:$PATH
+take "$installed"
 has "${kubernetes[@]}" || download
 has "${kubernetes[@]}" || install_packages
+# Only the tests need kube-scheduler, so an installation without it still saves the demo from compiling Kubernetes.
+kubernetes=(kube-apiserver kube-controller-manager kubectl)
+take "$installed"
 echo "control plane: looked for and fetched in $SECONDS s"

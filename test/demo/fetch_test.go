@@ -22,7 +22,7 @@ import (
 func programs(dir, version string) fstest.MapFS {
 	files := fstest.MapFS{}
 	for name, script := range map[string]string{
-		"kube-apiserver": "echo Kubernetes ", "kube-controller-manager": "echo Kubernetes ",
+		"kube-apiserver": "echo Kubernetes ", "kube-controller-manager": "echo Kubernetes ", "kube-scheduler": "echo Kubernetes ",
 		"kubectl": `[ "$1" = version ] && echo Client Version: `,
 	} {
 		files[dir+name] = &fstest.MapFile{Data: []byte("#!/bin/sh\n" + script + version + "\n"), Mode: 0o755}
@@ -49,16 +49,20 @@ func TestFetch(t *testing.T) {
 		installed  string
 		mirror     fstest.MapFS
 		want, says string
+		lacks      string
 	}{
-		"installed":      {"v1.34.1", nil, "Kubernetes v1.34.1\n", "using"},
-		"downloaded":     {"v1.33.0", fstest.MapFS{file: {Data: release.Bytes()}}, "Kubernetes v1.37.3\n", "using"},
-		"wrong checksum": {"v1.33.0", fstest.MapFS{file: {Data: release.Bytes()[1:]}}, "", "its checksum is not"},
-		"not available":  {"v1.33.0", nil, "", "cannot be downloaded"},
+		"installed":         {"v1.34.1", nil, "Kubernetes v1.34.1\n", "kube-scheduler: using", ""},
+		"downloaded":        {"v1.33.0", fstest.MapFS{file: {Data: release.Bytes()}}, "Kubernetes v1.37.3\n", "kube-scheduler: using", ""},
+		"wrong checksum":    {"v1.33.0", fstest.MapFS{file: {Data: release.Bytes()[1:]}}, "", "its checksum is not", ""},
+		"not available":     {"v1.33.0", nil, "", "cannot be downloaded", ""},
+		"incomplete":        {"v1.34.1", fstest.MapFS{file: {Data: release.Bytes()}}, "Kubernetes v1.37.3\n", "kube-scheduler: using", "kube-scheduler"},
+		"only for the demo": {"v1.34.1", nil, "Kubernetes v1.34.1\n", "using", "kube-scheduler"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			mirror := httptest.NewServer(http.FileServerFS(c.mirror))
 			defer mirror.Close()
 			dir, files := t.TempDir(), programs("", c.installed)
+			delete(files, c.lacks)
 			files["fetch.sh"] = &fstest.MapFile{Data: script}
 			// This fails as it would without a network.
 			files["micromamba"] = &fstest.MapFile{Data: []byte("#!/bin/sh\nexit 1\n"), Mode: 0o755}

@@ -1,4 +1,4 @@
-// The API server and controllers of the oldest version of Kubernetes that capmgr supports.
+// The API server, controllers and scheduler of the oldest version of Kubernetes that capmgr supports.
 module github.com/capmgr/capmgr/tools/oldest
 
 go 1.26.0
@@ -38,6 +38,7 @@ replace (
 tool (
 	k8s.io/kubernetes/cmd/kube-apiserver
 	k8s.io/kubernetes/cmd/kube-controller-manager
+	k8s.io/kubernetes/cmd/kube-scheduler
 )
 
 require (

@@ -185,6 +185,25 @@ func (c *Cluster) startControllerManager(ctx context.Context) error {
 	return await(ctx, "the default ServiceAccount", account, p, c.Process(apiServer), c.Process("etcd"))
 }
 
+// StartScheduler starts kube-scheduler with its default configuration. It does not wait, because pods wait for their scheduler anyway.
+func (c *Cluster) StartScheduler(ctx context.Context) error {
+	const name = "kube-scheduler"
+	path := filepath.Join(controlPlane(c.bin), name)
+	if !exists(path) {
+		return fmt.Errorf("find %s: %w", path, ErrNotBuilt)
+	}
+	kubeconfig, err := c.identityKubeconfig(name)
+	if err != nil {
+		return err
+	}
+	c.progress("starting " + name)
+	_, err = c.StartProcess(ctx, ProcessSpec{
+		Name: name, Path: path,
+		Args: append(slices.Clone(c.gates), "--kubeconfig="+kubeconfig, "--leader-elect=false", "--secure-port=0"),
+	})
+	return err
+}
+
 // healthy checks an HTTP health endpoint.
 func healthy(ctx context.Context, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)

@@ -42,7 +42,7 @@ func Program(name string) (string, error) {
 	return path, nil
 }
 
-// controlPlane returns the folder with kube-apiserver and kube-controller-manager. That is bin, unless the environment variable
+// controlPlane returns the folder with the servers of Kubernetes. That is bin, unless the environment variable
 // CAPMGR_CONTROL_PLANE names a folder with another version of Kubernetes.
 func controlPlane(bin string) string { return orElse(os.Getenv("CAPMGR_CONTROL_PLANE"), bin) }
 

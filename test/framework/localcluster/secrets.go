@@ -14,7 +14,8 @@ import (
 // identities are the users as which the processes act. Each has its own name, so that managed fields and the API
 // server's log tell them apart. All are administrators; tests of limited permissions use ServiceAccounts.
 var identities = []string{
-	"admin", "kube-controller-manager", "kwok", "kuberay-operator", JobSet.name, LeaderWorkerSet.name, Trainer.name, MPI.name,
+	"admin", "kube-controller-manager", "kube-scheduler", "kwok", "kuberay-operator",
+	JobSet.name, LeaderWorkerSet.name, Trainer.name, MPI.name,
 }
 
 // secrets are the keys and tokens of one cluster. No other cluster accepts them.
