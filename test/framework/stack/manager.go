@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -64,7 +63,7 @@ func (s *Stack) LaunchManager(ctx context.Context, name string) (*Manager, error
 	if err != nil {
 		return nil, err
 	}
-	address := fmt.Sprintf("127.0.0.1:%d", port)
+	address := localAddress(port)
 	m, err := s.LaunchProgram(ctx, name, filepath.Join(s.bin, "capmgr"), "--ui-bind-address="+address, "--image="+Image)
 	if err != nil {
 		return nil, err
@@ -81,7 +80,7 @@ func (s *Stack) LaunchProgram(ctx context.Context, name, path string, args ...st
 		if err != nil {
 			return nil, err
 		}
-		addresses[k] = fmt.Sprintf("127.0.0.1:%d", port)
+		addresses[k] = localAddress(port)
 	}
 	metrics, probe := addresses[0], addresses[1]
 	p, err := s.StartProcess(ctx, localcluster.ProcessSpec{
@@ -105,17 +104,22 @@ func (m *Manager) AwaitReady(ctx context.Context) error {
 			return false, m.Ended()
 		default:
 		}
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+m.probe+"/readyz", nil)
-		if err != nil {
-			return false, err
-		}
-		resp, err := http.DefaultClient.Do(req)
-		if err != nil {
-			return false, nil //nolint:nilerr // not listening yet
-		}
-		defer resp.Body.Close()
-		return resp.StatusCode == http.StatusOK, nil
+		return answersReady(ctx, m.probe), nil
 	})
+}
+
+// answersReady reports whether a manager passes its readiness probe.
+func answersReady(ctx context.Context, address string) bool {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+address+"/readyz", nil)
+	if err != nil {
+		return false
+	}
+	resp, err := http.DefaultClient.Do(req)
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	return resp.StatusCode == http.StatusOK
 }
 
 // Capmgr runs a subcommand as administrator, and returns its output and exit status.

@@ -51,6 +51,9 @@ type Options struct {
 	// FeatureGates, APIs, AdmissionPlugins, APIServerArgs and Memory mean the same as in localcluster.Options.
 	FeatureGates, APIs, AdmissionPlugins, APIServerArgs []string
 	Memory                                              string
+	// WithoutCapmgr installs nothing of capmgr and gives KubeRay no batch scheduler, so that a test can install the chart with Helm.
+	// See ChartRunner.
+	WithoutCapmgr bool
 	// WithoutKubeRay does not start the KubeRay operator.
 	WithoutKubeRay bool
 	// WithoutKWOK does not start KWOK.
@@ -114,28 +117,32 @@ func Start(ctx context.Context, o Options) (*Stack, error) {
 	if o.Audit {
 		audited = []string{ServiceAccount}
 	}
+	crds := []string{o.KubeRay.CRDs(share)}
+	if !o.WithoutCapmgr {
+		crds = append(crds, filepath.Join(s.Root, "deploy", "chart", "crds"))
+	}
 	s.Cluster, err = localcluster.Start(ctx, localcluster.Options{
 		Dir: o.Dir, Bin: bin, Share: share, Detached: o.Detached, Progress: progress, AuditUsers: audited,
 		FeatureGates: o.FeatureGates, APIs: o.APIs, AdmissionPlugins: o.AdmissionPlugins, Memory: o.Memory,
-		APIServerArgs: o.APIServerArgs,
-		CRDs: append([]string{
-			o.KubeRay.CRDs(share),
-			filepath.Join(s.Root, "deploy", "chart", "crds"),
-		}, o.CRDs...),
+		APIServerArgs: o.APIServerArgs, CRDs: append(crds, o.CRDs...),
 	})
 	if err != nil {
 		return nil, err
 	}
-	steps := []struct {
+	type step struct {
 		what string
 		do   func(context.Context) error
-	}{
+	}
+	steps := []step{
 		{"clients", func(context.Context) error { return errors.Join(s.connect(), s.configureWebhook()) }},
 		{"KWOK", s.startKWOK(o)},
 		{"the KubeRay operator", s.startKubeRay(o)},
-		{"the manifests", func(ctx context.Context) error { return s.deploy(ctx, example) }},
 		{"the fake AWS", func(ctx context.Context) error { return s.startAWS(ctx, o.AWS) }},
-		{"the webhook", s.installWebhook},
+	}
+	if !o.WithoutCapmgr {
+		steps = append(steps,
+			step{"the manifests", func(ctx context.Context) error { return s.deploy(ctx, example) }},
+			step{"the webhook", s.installWebhook})
 	}
 	for _, step := range steps {
 		progress(step.what)
@@ -166,7 +173,7 @@ func (s *Stack) startKubeRay(o Options) func(context.Context) error {
 		if o.WithoutKubeRay {
 			return nil
 		}
-		if s.webhookPort == 0 {
+		if s.webhookPort == 0 && !o.WithoutCapmgr {
 			o.KubeRay.BatchScheduler = "kai-scheduler"
 		}
 		return s.StartKubeRay(ctx, o.KubeRay)
