@@ -1,6 +1,8 @@
-// Package fakekarpenter is an API server with Karpenter's objects, together with the controllers that Karpenter 1.14 runs for
-// NodeClaims. It is for tests in virtual time, in which the real Karpenter cannot run. It creates no NodeClaims itself, and
-// leaves instances and nodes to a Cloud.
+// Package fakekarpenter stands in for Karpenter 1.14 in two ways. An [Operator] runs against a real API server, and adds nodes for
+// unschedulable pods.
+//
+// A [Karpenter] is an API server with Karpenter's objects, together with the controllers for NodeClaims. It is for tests in virtual
+// time, in which the real Karpenter cannot run. It creates no NodeClaims itself, and leaves instances and nodes to a Cloud.
 //
 // It has the inconvenient parts of Karpenter:
 //
