@@ -16,7 +16,6 @@ func TestKarpenterGuide(t *testing.T) {
 	if os.Getenv("CAPMGR_KARPENTER") == "" {
 		t.Skip("requires Karpenter: run make test-karpenter")
 	}
-	requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 	_, share, err := localcluster.Output()
 	if err != nil {
 		t.Fatal(err)

@@ -71,7 +71,6 @@ spec:
 
 func newKarpenterEnv(t *testing.T) karpenterEnv {
 	t.Helper()
-	requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 	_, share, err := localcluster.Output()
 	if err != nil {
 		t.Fatal(err)
@@ -81,6 +80,9 @@ func newKarpenterEnv(t *testing.T) karpenterEnv {
 		CRDs: []string{filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")},
 	})
 	s.applyFile(t, filepath.Join(testdata, "karpenter.yaml"))
+	if kubernetesMinor(t) >= 36 {
+		s.applyFile(t, filepath.Join(testdata, "sold-out.yaml"))
+	}
 	s.bindClusterRole(t, "capmgr-karpenter")
 	s.bindClusterRole(t, "kwok-node-classes")
 	for _, pool := range []nodePool{
@@ -98,6 +100,7 @@ func newKarpenterEnv(t *testing.T) karpenterEnv {
 
 // fallsBack gets three of four nodes of the cheaper instance type. They are returned, and the gang runs on the other type.
 func (k karpenterEnv) fallsBack(t *testing.T) {
+	requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 	const pool = "fallback"
 	k.createGang(t, pool, 4)
 	refused := k.waitForRequestCondition(t, pool, 1, v1alpha1.ConditionFailed, v1alpha1.ReasonPartialFill, time.Minute)
