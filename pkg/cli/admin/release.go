@@ -90,7 +90,7 @@ func connectForRelease(cmd *cobra.Command) (*v1alpha1.Config, client.Client, err
 func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1.Config, c client.Client) (err error) {
 	if !o.dryRun && !o.force {
 		election := config.LeaderElection
-		holder, err := leader(ctx, c, election, time.Now())
+		holder, err := liveLeader(ctx, c, election, time.Minute)
 		if err != nil {
 			return err
 		}
