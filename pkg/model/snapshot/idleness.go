@@ -47,7 +47,7 @@ type Idleness struct {
 }
 
 // Idleness judges whether a gang is idle from what capmgr-agent and Ray report. All of its GPUs must be unused, and a Ray cluster must have
-// no work, not even on its head. A gang never counts as idle because data is missing, and a service does not count as idle because it gets
+// no work for its workers. A gang never counts as idle because data is missing, and a service does not count as idle because it gets
 // no requests.
 func (g *Gang) Idleness() Idleness {
 	var idle Idleness
@@ -60,11 +60,13 @@ func (g *Gang) Idleness() Idleness {
 			idle.Since = later(idle.Since, p.GPUsUnusedSince)
 		}
 	}
-	switch {
+	switch workersIdleSince, use := g.RayWorkersIdleSince(); {
 	case idle.Since.IsZero() || g.Serves() || g.Ray.NeedsAllPodsToStart:
 		return Idleness{}
 	case g.Ray.Cluster.UID == "" || g.onlyRequestsResources():
 		return idle
+	case use == RayUnused && g.RayIdleSince().IsZero(): // What runs on the head may be work, or an actor that was left behind.
+		return Idleness{Since: later(idle.Since, workersIdleSince)}
 	case g.RayIdleSince().IsZero() || g.Ray.Status.HasWork:
 		return Idleness{}
 	}
@@ -81,14 +83,20 @@ func (g *Gang) onlyRequestsResources() bool {
 	return use == RayResourcesRequested && !g.Ray.Status.HasWork
 }
 
-// SuspensionPreventedAt returns when the idle timeout would suspend a gang that holds GPUs, if no driver prevented that. It is zero in all
-// other cases. The owner is warned at that time, because the driver may be a notebook that they have forgotten.
+// SuspensionPreventedAt returns when the idle timeout would suspend a gang that holds idle GPUs, if no driver and nothing on its head
+// prevented that. It is zero in all other cases. The owner is warned at that time, because they may have forgotten a notebook.
 func (g *Gang) SuspensionPreventedAt() time.Time {
-	holdsGPUs := func(p *Pod) bool { return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 }
-	if g.Ray.IdleTimeout == 0 || g.RayIdleSince().IsZero() || g.Ray.Status.Drivers == NotInUse || !slices.ContainsFunc(g.Members, holdsGPUs) {
+	if g.Ray.IdleTimeout == 0 {
 		return time.Time{}
 	}
-	return g.RayIdleSince().Add(2 * g.Ray.IdleTimeout)
+	holdsIdleGPUs := func(p *Pod) bool {
+		return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 && !p.RayNode.IdleSince.IsZero()
+	}
+	since, use := g.RayWorkersIdleSince()
+	if use != RayUnused || !g.RayUnattendedSince().IsZero() || !slices.ContainsFunc(g.Members, holdsIdleGPUs) {
+		return time.Time{}
+	}
+	return later(since, g.RayIdleSince()).Add(2 * g.Ray.IdleTimeout)
 }
 
 // inferencePriority is the value of the priority class inference.

@@ -41,7 +41,8 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 		warn(s, IdleGPUs, followedBy(message.Format("its GPUs have been idle since %s", date(idle.Since)), reclaimText(g, policy, idle)))
 		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
 	case hasPassed(g.SuspensionPreventedAt()):
-		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work since %s", date(g.RayIdleSince())))
+		since := g.SuspensionPreventedAt().Add(-2 * g.Ray.IdleTimeout)
+		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work for them since %s", date(since)))
 		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
 	case len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now):
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
