@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -109,14 +110,13 @@ func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1
 		terminal.SetProgress(searching)
 	}}
 	terminal.SetProgress(searching)
-	if err := r.Run(ctx); err != nil {
-		return err
-	}
+	undoErr := r.Run(ctx) // One damaged object must not leave the pods of all others waiting.
 	var left []string
 	if o.reschedule {
-		if left, err = r.Reschedule(ctx, config.SchedulerNames); err != nil {
-			return err
-		}
+		left, err = r.Reschedule(ctx, config.SchedulerNames)
+	}
+	if err := errors.Join(undoErr, err); err != nil {
+		return err
 	}
 	done := "Released"
 	if o.dryRun {
