@@ -212,8 +212,8 @@ func (f *finder) addFieldConflict(g *snapshot.Gang) {
 		Action: message.Format("capmgr does not resize it until %s", Clock(g.Ray.FieldConflictUntil, f.Snapshot.Now)),
 	}
 	if strings.Contains(strings.ToLower(g.Ray.FieldConflictManager), "argo") {
-		p.Help = message.Plain("Tell Argo CD to ignore these fields")
-		p.Command = suggestToAll("jqPathExpressions: [.spec.workerGroupSpecs[].replicas, .spec.workerGroupSpecs[].scaleStrategy]")
+		p.Help = message.Plain("Check with capmgr doctor that the webhook works, and add this annotation to the Application")
+		p.Command = suggestToAll("argocd.argoproj.io/compare-options: ServerSideDiff=true,IncludeMutationWebhook=true")
 	}
 	f.add("conflict/"+string(g.ID), p)
 }
