@@ -1135,6 +1135,8 @@ data:
       # ray: {namespaces: [team-a]}
   # The checksum tells capmgr whether you have edited config.yaml, so leave it as it is.
   checksum: "2d62dedbf98c5dc4165fb02b88dafa3d64a0e3e34a81fbc3496ec2313318b24e"
+  # This tells later upgrades that a missing Queue `default` was deleted on purpose.
+  defaultQueue: created
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -2134,7 +2136,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version gets a Job with a different name.
-  name: capmgr-default-queue-f7517e6c
+  name: capmgr-default-queue-b6b25517
   namespace: capmgr-system
   labels:
     app.kubernetes.io/name: capmgr
@@ -2176,7 +2178,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version and configuration gets a Job with a different name.
-  name: capmgr-certificate-52d1390c
+  name: capmgr-certificate-7f4e60f4
   namespace: capmgr-system
   labels:
     app.kubernetes.io/name: capmgr

@@ -60,7 +60,7 @@ tolerations: []
 priorityClassName: capmgr-critical
 
 # Creates the Queue `default`, which has no guaranteed GPUs and no limits. The chart's policies let every user use it.
-# Helm creates it only if it is missing. Your changes to it survive upgrades, rollbacks and the uninstallation.
+# Helm creates it only once. Your changes to it survive upgrades, rollbacks and the uninstallation.
 defaultQueue: true
 # Creates that Queue with a Job instead, so that kubectl can apply the output of `helm template --include-crds` in one
 # step, and never resets your changes to the Queue. This has no effect if `defaultQueue` is false.

@@ -41,7 +41,8 @@ limits: {maxNodes: %d}
 func TestRollouts(t *testing.T) {
 	t.Parallel()
 	earlier, b := filepath.Join(checkOut(t, lastWithQueueInRelease), "deploy", "chart"), startControlPlane(t)
-	mistakes := []string{"--set-literal=config=" + configHeader + "limits: {maxNodez: 1}", "--set=image.repository=example.com:5000/typo"}
+	mistakes := []string{"--set-literal=config=" + configHeader + "limits: {maxNodez: 1}\nray: {namespaces: [only-this]}",
+		"--set=image.repository=example.com:5000/typo"}
 	limit := 0
 	keepsQueue := func(what string, change func()) {
 		t.Helper()
@@ -91,6 +92,42 @@ func TestRollouts(t *testing.T) {
 	keepsQueue("an upgrade without server-side apply", func() { b.install(t, "--server-side=false") })
 	keepsQueue("the uninstallation", func() { b.helm(t, "uninstall", "capmgr") })
 	keepsQueue("a new installation", func() { b.install(t) })
+}
+
+// TestRepairsOfRollouts takes the steps that administrators take after something has gone wrong.
+func TestRepairsOfRollouts(t *testing.T) {
+	t.Parallel()
+	earlier, b := filepath.Join(checkOut(t, lastWithQueueInRelease), "deploy", "chart"), startControlPlane(t)
+	hasQueue := func(t *testing.T) bool { return b.kubectl(t, "get", "queue/default", "--ignore-not-found") != "" }
+	b.helm(t, "install", "capmgr", earlier, "--create-namespace")
+
+	t.Run("take the queue out of the chart", func(t *testing.T) {
+		if b.install(t, "--set=defaultQueue=false"); !hasQueue(t) {
+			t.Error("the upgrade has deleted the queue default")
+		}
+	})
+	t.Run("delete the queue", func(t *testing.T) {
+		for _, want := range []bool{true, false} {
+			b.kubectl(t, "delete", "queue/default", "--ignore-not-found")
+			if b.install(t, "--set=defaultQueue=true"); hasQueue(t) != want {
+				t.Errorf("the queue default exists: %t, but only the upgrade that turns it on should create it", !want)
+			}
+		}
+	})
+	t.Run("roll back a finished rollout", func(t *testing.T) {
+		b.install(t, "--set-literal=config="+workingConfig(1))
+		b.install(t, "--set-literal=config="+workingConfig(2))
+		pod := b.finishRollout(t)
+		b.helm(t, "rollback", "capmgr")
+		b.checkPodWorks(t, pod, 2)
+	})
+	t.Run("help the Jobs to start", func(t *testing.T) {
+		b.install(t, "--set=defaultQueueJob=true")
+		b.install(t, "--set=defaultQueueJob=true", "--set=imagePullSecrets[0].name=registry")
+		if got := b.kubectl(t, "-n=capmgr-system", "get", "jobs", "-o=jsonpath={..imagePullSecrets[0].name}"); strings.Count(got, "registry") != 2 {
+			t.Errorf("the two Jobs have the pull secrets %q", got)
+		}
+	})
 }
 
 // finishRollout reports the manager's pods as ready, as a kubelet would, until all of them are new. It returns one of them.
@@ -156,6 +193,9 @@ func (b *controlPlane) checkPodWorks(t *testing.T, pod corev1.Pod, maxNodes int)
 		"rolebinding/capmgr-webhook", "mutatingwebhookconfiguration/capmgr",
 		"clusterrolebinding/capmgr-karpenter", "clusterrolebinding/capmgr-manager-configmaps"); err != nil {
 		t.Error(err)
+	}
+	if selectors := b.kubectl(t, "get", "mutatingwebhookconfiguration/capmgr", "-o=jsonpath={..namespaceSelector}"); strings.Contains(selectors, `"In"`) {
+		t.Errorf("the webhook is no longer called for all namespaces: %s", selectors)
 	}
 	// The newest image comes first, because it shows that the API server has loaded the new policy.
 	newest := b.kubectl(t, "-n", pod.Namespace, "get", "deployment/capmgr", "-o=jsonpath={..image}")

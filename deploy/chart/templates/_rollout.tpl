@@ -36,7 +36,7 @@ capmgr-config-{{ include "capmgr.config" . | sha256sum | trunc 10 }}
 
 {{- /* Returns JSON that says which optional objects the new pods or the present ones need. An observer needs none. */}}
 {{- define "capmgr.needs" -}}
-{{- $needs := dict "providers" list "webhookPorts" list }}
+{{- $needs := dict "providers" list "webhookPorts" list "schedulers" list "rayNamespaces" list }}
 {{- if not .Values.observeOnly }}
 {{- range append (values (include "capmgr.running" . | fromJson).configs | sortAlpha) (include "capmgr.config" .) }}
 {{- $config := fromYaml . }}
@@ -44,6 +44,9 @@ capmgr-config-{{ include "capmgr.config" . | sha256sum | trunc 10 }}
 {{- $webhook := $config.webhook | default dict }}
 {{- $_ := set $needs "webhook" true }}
 {{- $_ = set $needs "webhookPorts" (append $needs.webhookPorts ($webhook.port | default 9443 | int) | uniq) }}
+{{- $_ = set $needs "schedulers" (concat $needs.schedulers ($config.schedulerNames | default (list "capmgr" "kai-scheduler")) | uniq) }}
+{{- with ($config.ray | default dict).namespaces }}{{ $_ = set $needs "rayNamespaces" (concat $needs.rayNamespaces . | uniq) }}
+{{- else }}{{ $_ = set $needs "allNamespaces" true }}{{ end }}
 {{- if $webhook.scheduleByQueueLabel }}{{ $_ = set $needs "queueLabel" true }}{{ end }}
 {{- end }}
 {{- if ($config.scheduling | default dict).waitForConfigMaps }}{{ $_ := set $needs "configMaps" true }}{{ end }}
@@ -61,6 +64,11 @@ ConfigMap, so its settings must not change while they exist.
 {{- $new := include "capmgr.config" . }}
 {{- $mounted := get (include "capmgr.running" . | fromJson).configs "capmgr-config" }}
 {{- if and $mounted (not (deepEqual (fromYaml $mounted) (fromYaml $new))) }}{{ $mounted }}{{ else }}{{ $new }}{{ end }}
+{{- end }}
+
+{{- /* Returns the values that the pods of the chart's Jobs depend on. */}}
+{{- define "capmgr.jobSettings" -}}
+{{ list (include "capmgr.image" .) .Values.image.pullPolicy (pick .Values "imagePullSecrets" "nodeSelector" "tolerations") | toJson }}
 {{- end }}
 
 {{- define "capmgr.configMounts" -}}

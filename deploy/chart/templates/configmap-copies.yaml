@@ -8,8 +8,9 @@ metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace }}
   labels: {{- include "capmgr.labels" $ | nindent 4 }}
-  # Tools that apply the rendered chart must not delete this copy while old pods may need it.
+  # A rollback and tools that apply the rendered chart cannot see whether old pods still need this copy.
   annotations:
+    helm.sh/resource-policy: keep
     argocd.argoproj.io/sync-options: PruneLast=true
     kustomize.toolkit.fluxcd.io/prune: disabled
 data:

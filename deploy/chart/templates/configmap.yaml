@@ -12,3 +12,7 @@ data:
   config.yaml: {{- $yaml }}
   # The checksum tells capmgr whether you have edited config.yaml, so leave it as it is.
   checksum: {{ sha256sum $text | quote }}
+  {{- if and (not .Values.observeOnly) .Values.defaultQueue }}
+  # This tells later upgrades that a missing Queue `default` was deleted on purpose.
+  defaultQueue: created
+  {{- end }}

@@ -5,7 +5,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version gets a Job with a different name.
-  name: capmgr-default-queue-{{ include "capmgr.image" . | sha256sum | trunc 8 }}
+  name: capmgr-default-queue-{{ include "capmgr.jobSettings" . | sha256sum | trunc 8 }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:

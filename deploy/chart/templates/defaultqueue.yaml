@@ -2,14 +2,15 @@
 The chart creates the Queue `default` once, and it then belongs to the administrator. Every upgrade and rollback applies all
 objects of a release again, so the Queue is a hook instead, and is rendered only if it is missing.
 */}}
-{{- if and (not .Values.observeOnly) .Values.defaultQueue }}
+{{- $isWanted := and (not .Values.observeOnly) .Values.defaultQueue (not .Values.defaultQueueJob) }}
+{{- $previous := dig "data" dict (lookup "v1" "ConfigMap" .Release.Namespace "capmgr-config") }}
 {{- $seesCluster := lookup "v1" "Namespace" "" "kube-system" }}
 {{- $queue := dict }}
 {{- if .Capabilities.APIVersions.Has "scheduling.run.ai/v2/Queue" }}
 {{- $queue = lookup "scheduling.run.ai/v2" "Queue" "" "default" }}
 {{- end }}
 
-{{- if and (not $queue) (not .Values.defaultQueueJob) }}
+{{- if and $isWanted (not $queue) (not $previous.defaultQueue) }}
 # This queue is for workloads without a queue label. GPUs are measured in devices, CPU in millicores, and memory in
 # megabytes. -1 means unlimited.
 apiVersion: scheduling.run.ai/v2
@@ -43,8 +44,7 @@ cluster has the policy `keep`. Without server-side apply, a hook can add that on
 {{- if and $queue .Release.IsUpgrade (ne (get $annotations "helm.sh/resource-policy") "keep") }}
 {{- $wasInRelease := eq (get $annotations "meta.helm.sh/release-name") .Release.Name }}
 {{- /* A Queue that an administrator has replaced lacks Helm's annotations. Earlier charts wrote no checksum. */}}
-{{- $isEarlierChart := not (dig "data" "checksum" "" (lookup "v1" "ConfigMap" .Release.Namespace "capmgr-config")) }}
-{{- if or $wasInRelease (and $isEarlierChart (not .Values.defaultQueueJob)) }}
+{{- if or $wasInRelease (and $isWanted (not $previous.checksum)) }}
 {{- if $queue.metadata.finalizers }}
 {{- fail "the Queue default has a finalizer, so first run: kubectl annotate queues.scheduling.run.ai default helm.sh/resource-policy=keep" }}
 {{- end }}
@@ -53,6 +53,5 @@ cluster has the policy `keep`. Without server-side apply, a hook can add that on
 {{- $_ = set $annotations "helm.sh/hook" "pre-upgrade" }}
 {{- $_ = set $metadata "annotations" $annotations }}
 {{ set (pick $queue "apiVersion" "kind" "spec") "metadata" $metadata | toYaml }}
-{{- end }}
 {{- end }}
 {{- end }}

@@ -5,7 +5,7 @@ apiVersion: batch/v1
 kind: Job
 metadata:
   # A Job cannot be changed, so each version and configuration gets a Job with a different name.
-  name: capmgr-certificate-{{ print (include "capmgr.image" .) (include "capmgr.configVolumes" .) | sha256sum | trunc 8 }}
+  name: capmgr-certificate-{{ print (include "capmgr.jobSettings" .) (include "capmgr.configVolumes" .) | sha256sum | trunc 8 }}
   namespace: {{ .Release.Namespace }}
   labels: {{- include "capmgr.labels" . | nindent 4 }}
 spec:

@@ -1,7 +1,5 @@
-{{- $config := include "capmgr.config" . | fromYaml }}
 {{- $needs := include "capmgr.needs" . | fromJson }}
 {{- if $needs.webhook }}
-{{- $schedulers := $config.schedulerNames | default (list "capmgr" "kai-scheduler") }}
 {{- $others := list .Release.Namespace "kube-system" "kube-node-lease" "kube-public" }}
 # The Job capmgr-certificate adds the caBundle. If the webhook is not available, objects are created without its
 # changes, except for pods that only capmgr can schedule.
@@ -22,8 +20,8 @@ webhooks:
   namespaceSelector: &ray
     matchExpressions:
     - {key: kubernetes.io/metadata.name, operator: NotIn, values: {{ toJson $others }}}
-    {{- with dig "ray" "namespaces" list $config }}
-    - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
+    {{- if not $needs.allNamespaces }}
+    - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson $needs.rayNamespaces }}}
     {{- end }}
   objectSelector:
     matchLabels: {ray.io/is-ray-node: "yes"}
@@ -69,7 +67,7 @@ webhooks:
       key.startsWith('nvidia.com/container.') && (key.endsWith('.gpu-memory.request') || key.endsWith('.gpu-memory.limit')))
   - name: for-capmgr
     expression: >-
-      object.spec.?schedulerName.orValue('') in {{ toJson (without $schedulers "kai-scheduler") }}
+      object.spec.?schedulerName.orValue('') in {{ toJson (without $needs.schedulers "kai-scheduler") }}
   rules: &pods
   - {apiGroups: [""], apiVersions: [v1], resources: [pods], operations: [CREATE], scope: Namespaced}
 # If KAI Scheduler also runs in the cluster, these pods belong to it.
