@@ -47,6 +47,15 @@ func (c *queueCache) removeQueue(q *queuev2.Queue) {
 	c.ray.markRayJobs()
 }
 
+// forgetAgesOfLimits makes all limits count from the next snapshot, as they do after a restart.
+func (c *queueCache) forgetAgesOfLimits() {
+	c.published, c.outdated = slices.Clone(c.published), true
+	for k, q := range c.published {
+		c.published[k] = new(*q)
+		c.published[k].LimitSince = time.Time{}
+	}
+}
+
 // addTo adds the queues to a snapshot. The scheduler starts over whenever the list changes, so queues that are unchanged keep
 // their pointers, and so does the list.
 func (c *queueCache) addTo(snap *snapshot.Snapshot) {
@@ -108,7 +117,7 @@ func (c *queueCache) convertQueues(now time.Time) []*snapshot.Queue {
 		}
 		out.LimitSince = now
 		if old := find(c.published, name, queueName); old != nil && old.Limit == out.Limit && old.Parent == out.Parent {
-			out.LimitSince = old.LimitSince
+			out.LimitSince = cmp.Or(old.LimitSince, now)
 		}
 		queues = append(queues, out)
 	}

@@ -27,6 +27,7 @@ func (c *Cache) Prune(now time.Time) (standby bool) {
 func (c *Cache) leaveStandby() {
 	c.isLeader = true
 	c.history.reset()
+	c.forgetAgesOfLimits()
 	// The history also grows from the differences to the last snapshot. The workloads keep their gangs until the next
 	// snapshot replaces them, because Heads would otherwise drop the status of every head in the meantime.
 	c.lastSnapshot.forget()
