@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -109,6 +110,8 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 	}
 	fits := false
 	switch v.Reason {
+	case plan.Running: // A cluster that kube-scheduler has started only in part works with the workers that it has.
+		fits = slices.Contains(w.boundByOthers, g.uid) && g.bound["headgroup"] > 0 && g.boundPods > 1
 	case plan.Suspended:
 		fits = g.suspended
 	case plan.ExceedsLimit, plan.WaitingForQuota:

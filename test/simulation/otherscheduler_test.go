@@ -39,6 +39,7 @@ func (w *world) bindAsOtherScheduler(rc *rayv1.RayCluster, p *corev1.Pod) {
 		}
 		p.Spec.SchedulerName = corev1.DefaultSchedulerName
 		setRunning(p, n.Name, nil)
+		w.boundByOthers = append(w.boundByOthers, rc.UID)
 		w.wasComplete[rc.UID] = true // capmgr does not stop a partly bound gang that another scheduler has started.
 		for _, q := range w.queueAndAncestors(queueOf(rc)) {
 			if gpusOf(p) > 0 {

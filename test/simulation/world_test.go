@@ -101,6 +101,8 @@ type world struct {
 	// Values that depend only on objects are recomputed when the objects change. These fields hold the value of changes
 	// at the last computation.
 	reconciledAt, occupiedAt uint64
+
+	boundByOthers []types.UID // These RayClusters have had a pod that kube-scheduler bound.
 }
 
 func emptyWorld(d *faultSource) *world {
