@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -227,7 +228,8 @@ func served(t *testing.T, resources string) string {
 	return resources
 }
 
-// checkUninstallation checks that CustomResourceDefinitions and the queues are all that remains.
+// checkUninstallation checks that only CustomResourceDefinitions, the queues and the copies of the configuration remain. Helm keeps
+// the copies, because it would otherwise delete them in a rollback, while the old pods still mount them.
 func (b *controlPlane) checkUninstallation(t *testing.T) {
 	b.helm(t, "uninstall", "capmgr", "--wait")
 	left := b.kubectl(t, "get",
@@ -236,6 +238,7 @@ func (b *controlPlane) checkUninstallation(t *testing.T) {
 				"validatingadmissionpolicies,priorityclasses,deployments,jobs,"+
 				"secrets,configmaps,serviceaccounts,queues"), "--namespace=capmgr-system",
 		"--selector=app.kubernetes.io/name=capmgr", "-o", "name")
+	left = regexp.MustCompile(`configmap/capmgr-config-[0-9a-f]{10}\n`).ReplaceAllString(left, "")
 	if left != "queue.scheduling.run.ai/default\n" {
 		t.Errorf("after helm uninstall, these objects remain:\n%s", left)
 	}
