@@ -3,8 +3,8 @@ package scaling
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // OffersOf returns the offers that a queue and all of its ancestors allow. See OffersFor for their order.
@@ -23,7 +23,7 @@ func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 // cheaperGroup returns a cheaper node group without GPUs that a pod without GPUs should use instead of the given GPU offer. It returns ""
 // if there is none. The pod normally waits for that group even if it is full, because it will have room again. A gang that also needs GPUs
 // does not wait for a full group. A group outside the topology domain that the search has chosen does not count.
-func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *cluster.Search) string {
+func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *placement.Search) string {
 	if pod.Request.MilliGPU > 0 || than.Template == nil || than.Template.Allocatable.MilliGPU == 0 {
 		return ""
 	}
@@ -31,7 +31,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *cluster.Search
 		switch {
 		case o.Unavailable != Available || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
 		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
-		case p.isTooSmall(o), s.HasTopology() && p.Nodes.Excludes(pod, &cluster.Node{Node: p.expectedNode(o)}, s):
+		case p.isTooSmall(o), s.HasTopology() && p.Nodes.Excludes(pod, &placement.Node{Node: p.expectedNode(o)}, s):
 		default:
 			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, s, &Unavailable{}); ok { // An error is reported when this offer has its turn.
 				return o.Group.Name

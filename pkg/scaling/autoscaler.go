@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
@@ -14,7 +14,7 @@ import (
 //
 // Without node groups, that is true of all pods that the autoscaler understands. With node groups, capmgr buys all GPUs itself, because the
 // autoscaler knows no budgets.
-func IsForAutoscaler(s *snapshot.Snapshot, nodes *cluster.Model, p *snapshot.Pod) bool {
+func IsForAutoscaler(s *snapshot.Snapshot, nodes *placement.Model, p *snapshot.Pod) bool {
 	switch {
 	case !s.Autoscaler.Exists(), p.DeviceError != "":
 		return false
@@ -24,7 +24,7 @@ func IsForAutoscaler(s *snapshot.Snapshot, nodes *cluster.Model, p *snapshot.Pod
 		return true
 	}
 	return p.Request.MilliGPU == 0 && !slices.ContainsFunc(s.NodeGroups, func(g *snapshot.NodeGroup) bool {
-		return g.Template != nil && g.Template.Allocatable.MilliGPU == 0 && cluster.HasCapacity(g.Template, p) && nodes.Suits(p, g.Template)
+		return g.Template != nil && g.Template.Allocatable.MilliGPU == 0 && placement.HasCapacity(g.Template, p) && nodes.Suits(p, g.Template)
 	})
 }
 

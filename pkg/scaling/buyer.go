@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Add places some of the gang's pods, and adds the new nodes that they need to the purchase. If that is not possible, it changes nothing
@@ -21,7 +21,7 @@ func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
 }
 
 // AddWith is like Add, but leaves the placement to a function, which may add suppliers of its own to the search.
-func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(cluster.Search) (bool, error)) error {
+func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(placement.Search) (bool, error)) error {
 	_, err := p.newBuyer(pods).add(place)
 	return err
 }
@@ -31,11 +31,11 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 }
 
 // add runs a placement that the buyer supplies with nodes. If it succeeds, the pods become part of the purchase.
-func (b *buyer) add(place func(cluster.Search) (bool, error)) (bool, error) {
+func (b *buyer) add(place func(placement.Search) (bool, error)) (bool, error) {
 	p := b.Purchase
-	search := cluster.Search{UpTo: cluster.Purchased, Gang: p.gang, Suppliers: []cluster.Supplier{b}}
+	search := placement.Search{UpTo: placement.Purchased, Gang: p.gang, Suppliers: []placement.Supplier{b}}
 	if p.OwnNodes {
-		search.Accept = func(n *cluster.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
+		search.Accept = func(n *placement.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
 	}
 	if ok, err := place(search); !ok || err != nil {
 		return false, err
@@ -45,7 +45,7 @@ func (b *buyer) add(place func(cluster.Search) (bool, error)) (bool, error) {
 	return true, nil
 }
 
-func (b *buyer) place(s cluster.Search) (bool, error) { return b.Nodes.Place(b.pods, s) }
+func (b *buyer) place(s placement.Search) (bool, error) { return b.Nodes.Place(b.pods, s) }
 
 // buyer supplies one placement with new nodes. The placement decides where a node is needed, and the buyer decides
 // which node groups may provide it and what that costs.
@@ -55,7 +55,7 @@ type buyer struct {
 	// began is the number of changes in the model when the placement began.
 	began     int
 	choices   []choice
-	prospects []cluster.Prospect
+	prospects []placement.Prospect
 	bought    []boughtNode
 
 	// setbacks and stuck record what went wrong. They are not rolled back with the attempts of the placement, so that the status can say
@@ -121,27 +121,27 @@ func (p *Purchase) choices() (choices []choice) {
 	return choices
 }
 
-// Room implements cluster.Supplier. A purchase frees nothing on existing nodes.
-func (*buyer) Room(*cluster.Node) snapshot.Resources { return snapshot.Resources{} }
+// Room implements placement.Supplier. A purchase frees nothing on existing nodes.
+func (*buyer) Room(*placement.Node) snapshot.Resources { return snapshot.Resources{} }
 
-// HasRegrets implements cluster.Supplier. Other node groups are tried anyway, because they may cost less.
+// HasRegrets implements placement.Supplier. Other node groups are tried anyway, because they may cost less.
 func (*buyer) HasRegrets() bool { return false }
 
-// Prospects implements cluster.Supplier. It includes offers that are unavailable, so that the status can name them.
-func (b *buyer) Prospects() []cluster.Prospect {
+// Prospects implements placement.Supplier. It includes offers that are unavailable, so that the status can name them.
+func (b *buyer) Prospects() []placement.Prospect {
 	if b.prospects == nil {
 		for k := range b.offers {
 			if o := &b.offers[k]; o.Template != nil {
-				b.prospects = append(b.prospects, cluster.Prospect{Template: o.Template, Next: func() *snapshot.Node { return b.expectedNode(*o) }})
+				b.prospects = append(b.prospects, placement.Prospect{Template: o.Template, Next: func() *snapshot.Node { return b.expectedNode(*o) }})
 			}
 		}
 	}
 	return b.prospects
 }
 
-// Options implements cluster.Supplier. A role keeps using the node group that it used last, for as long as that works.
-func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluster.Option] {
-	return func(yield func(cluster.Option) bool) {
+// Options implements placement.Supplier. A role keeps using the node group that it used last, for as long as that works.
+func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[placement.Option] {
+	return func(yield func(placement.Option) bool) {
 		var last *choice
 		for _, n := range slices.Backward(b.bought) {
 			if last = n.choice; n.role == roleOf(pods[0]) {
@@ -150,12 +150,12 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *cluster.Search) iter.Seq[cluste
 			last = nil
 		}
 		why := b.setbackOf(pods[0])
-		option := func(c *choice, mayCostMore bool) cluster.Option {
+		option := func(c *choice, mayCostMore bool) placement.Option {
 			noted := why
 			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
 				noted = &setback{} // Discard the reason. A failed attempt to fill up from another offer says nothing new.
 			}
-			return cluster.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
+			return placement.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
 		}
 		if last != nil && !yield(option(last, false)) {
 			return
@@ -211,12 +211,12 @@ func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
 }
 
 // buy adds a node for the first of some equal pods. If that is not possible, it records the reason in why.
-func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *cluster.Search, why *setback) (bool, error) {
+func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *placement.Search, why *setback) (bool, error) {
 	next := c.Template
 	if next != nil && s.HasTopology() { // Only a Topology can tell the nodes of one offer apart.
 		next = b.expectedNode(c.Offer)
 	}
-	if next != nil && b.Nodes.Excludes(pods[0], &cluster.Node{Node: next}, s) {
+	if next != nil && b.Nodes.Excludes(pods[0], &placement.Node{Node: next}, s) {
 		return false, nil
 	}
 	node, offer := boughtNode{role: roleOf(pods[0]), choice: c}, c.Offer
@@ -256,7 +256,7 @@ func (b *buyer) tally(c *choice, nodes int) {
 	}
 }
 
-// Cost implements cluster.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
+// Cost implements placement.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
 // off, keep the GPU pods in one zone, use reserved instances, give equal pods equal nodes, follow the queue's ranking, cost little, and use
 // few nodes.
 func (b *buyer) Cost() []int64 {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Offer is what a node group could provide in one zone.
@@ -130,14 +130,14 @@ func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.Capa
 
 // Upcoming returns the nodes that are on their way, as they will be once they are usable. This covers booting instances, and requested
 // instances that have not been launched yet.
-func Upcoming(s *snapshot.Snapshot) []cluster.Upcoming {
-	var upcoming []cluster.Upcoming
+func Upcoming(s *snapshot.Snapshot) []placement.Upcoming {
+	var upcoming []placement.Upcoming
 	for _, g := range s.NodeGroups {
 		if g.Template == nil {
 			continue
 		}
 		add := func(name, instance, zone string, ready time.Time) {
-			upcoming = append(upcoming, cluster.Upcoming{
+			upcoming = append(upcoming, placement.Upcoming{
 				Node:    g.In(zone).Template.Named(name, instance),
 				ReadyAt: ready,
 			})

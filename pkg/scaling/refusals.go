@@ -1,9 +1,9 @@
 package scaling
 
 import (
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Refusal says why a node group cannot provide nodes for some pods.
@@ -34,7 +34,7 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		if o.Template != nil {
 			r.Resource = pods[0].RequestOn(o.Template).ShortOf(o.Template.Free())
 			r.Outlasts = p.outlasts(*o)
-			r.WastesGPUs = IsForAutoscaler(p.Snapshot, p.Nodes, pods[0]) || p.cheaperGroup(pods[0], *o, &cluster.Search{}) != ""
+			r.WastesGPUs = IsForAutoscaler(p.Snapshot, p.Nodes, pods[0]) || p.cheaperGroup(pods[0], *o, &placement.Search{}) != ""
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
 		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Room describes how a purchase can be brought within scaling limits that empty nodes are using up. Empty nodes are kept by a
@@ -166,7 +166,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	for _, n := range empty {
 		p.Limits.countEmpty(n, -1)
 		if node := p.Nodes.ByName[n.Node]; node != nil && !usesEmpty {
-			p.Nodes.Reserve(node, cluster.Reservation{Gang: nobody})
+			p.Nodes.Reserve(node, placement.Reservation{Gang: nobody})
 		}
 	}
 	changes := len(p.Nodes.Changes)

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Unavailable says why no nodes can be bought for some pods. Several of its fields may be set, for different node groups.
@@ -113,7 +113,7 @@ func (b *buyer) unavailable() *Unavailable {
 		if o.Template == nil || why.limited != nil && o.pool() == why.limited.pool() {
 			continue
 		}
-		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &cluster.Search{}, &Unavailable{}); !ok {
+		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &placement.Search{}, &Unavailable{}); !ok {
 			continue
 		}
 		if zones := b.Nodes.Zones(b.gang.Gang); b.gang.SingleZone && snapshot.OneZone.Covers(pod) && !slices.Contains(zones, o.Group.Zone) {

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // WarmPodSet takes the place of a gang's pod set hash in purchases for warm minimums.
@@ -104,7 +104,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 
 // freeNode is a node with free GPUs, and what it costs to keep it.
 type freeNode struct {
-	*cluster.Node
+	*placement.Node
 	// price is the hourly price of the node, or 0 if the node keeps running anyway.
 	price snapshot.Dollars
 }
@@ -143,7 +143,7 @@ func (w *Warm) freeNodes(offers []Offer) (nodes []freeNode) {
 	for _, o := range offers {
 		price[o.Group.Name] = o.Group.Price
 	}
-	add := func(n *cluster.Node) {
+	add := func(n *placement.Node) {
 		each, offered := price[n.Group]
 		// Nodes that are requested or being bought are already counted by Limits.
 		if !offered || n.InstanceID == "" || isRequested(w.Snapshot, n.InstanceID) ||

@@ -7,9 +7,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/journal"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
@@ -25,10 +25,10 @@ func (resourcesOnly) FitsClass(*snapshot.Pod, *snapshot.Node) string { return ""
 // warm returns what keeps nodes warm when the decision has placed some pods on free capacity.
 func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 	j := &journal.Journal{}
-	model := cluster.New(resourcesOnly{}, j)
+	model := placement.New(resourcesOnly{}, j)
 	model.Update(f.Snapshot, scaling.Upcoming(f.Snapshot))
 	for _, p := range placed {
-		if ok, _ := model.Place([]*snapshot.Pod{p}, cluster.Search{}); !ok {
+		if ok, _ := model.Place([]*snapshot.Pod{p}, placement.Search{}); !ok {
 			panic("no capacity for pod " + p.Name)
 		}
 	}

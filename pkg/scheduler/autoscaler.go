@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -95,12 +95,12 @@ func (d *decision) needsNoAutoscaler(item, own *queue.Item, theirs []*snapshot.P
 	}
 	d.journal.Rollback(checkpoint)
 	rest := &queue.Item{Gang: item.Gang, Pods: theirs}
-	return d.findWay(own).Holds && d.place(rest, cluster.Search{UpTo: cluster.Purchased}, plan.WaitingForNodes).Holds
+	return d.findWay(own).Holds && d.place(rest, placement.Search{UpTo: placement.Purchased}, plan.WaitingForNodes).Holds
 }
 
 // findWay finds capacity for a part of an item. Unlike try, it charges nothing, because that is done for the whole item.
 func (d *decision) findWay(part *queue.Item) facts.Result {
-	if free := d.place(part, cluster.Search{}, plan.Running); free.Holds {
+	if free := d.place(part, placement.Search{}, plan.Running); free.Holds {
 		return free
 	}
 	if d.purchases[part.Gang.ID] != nil && part.Unit == nil {
@@ -124,7 +124,7 @@ func (d *decision) placeOnUsable(item *queue.Item, pods []*snapshot.Pod) (unplac
 			if p.Expected != expected {
 				continue
 			}
-			if ok, _ := d.nodes.Place(pods[k:k+1], cluster.Search{Gang: item.Gang}); !ok { // useFree reports any error.
+			if ok, _ := d.nodes.Place(pods[k:k+1], placement.Search{Gang: item.Gang}); !ok { // useFree reports any error.
 				unplaced = append(unplaced, p)
 			}
 		}

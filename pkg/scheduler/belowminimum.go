@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -68,7 +68,7 @@ func (d *decision) evictOwnElastic(item *queue.Item) facts.Result {
 	if !found.Holds {
 		return found
 	}
-	victims, err := d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
+	victims, err := d.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
 	if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
 		return facts.Result{} // The next decision tries again.
 	}
@@ -180,7 +180,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result)
 		var result facts.Result
 		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
 			result = d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
-				return d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption)
+				return d.place(item, placement.Search{UpTo: placement.Terminating}, plan.WaitingForPreemption)
 			})
 		}
 		if !result.Holds {

@@ -1,10 +1,10 @@
 package scheduler
 
 import (
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -38,7 +38,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 	checkpoint := d.journal.Checkpoint()
 	var why *scaling.Unavailable
 	// A purchase would rather add nodes than use several zones, which is not worth it if the existing nodes are enough.
-	fits, err := d.nodes.Place(pods, cluster.Search{UpTo: cluster.Purchased, Gang: b})
+	fits, err := d.nodes.Place(pods, placement.Search{UpTo: placement.Purchased, Gang: b})
 	if !fits && err == nil {
 		why, err = purchase.Add(pods)
 	}
@@ -53,7 +53,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 		r := facts.Result{Reason: plan.BackingOff, Err: err}
 		if err == nil {
 			r.Reason, r.Unavailable = reasonOfUnavailable(why), why
-			r.Nodes, r.Err = d.nodes.Diagnose(pods[s.Free], cluster.Search{UpTo: cluster.Purchased, Gang: b})
+			r.Nodes, r.Err = d.nodes.Diagnose(pods[s.Free], placement.Search{UpTo: placement.Purchased, Gang: b})
 			d.requeueAt(why.Until())
 		}
 		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
@@ -227,7 +227,7 @@ func (c *testCluster) decide() *plan.Plan { return scheduler.New(anyNodeFits{}).
 func (c *testCluster) steps() []string { return c.stepsWith(anyNodeFits{}) }
 
 // stepsWith is steps with another Fitter.
-func (c *testCluster) stepsWith(fit cluster.Fitter) (out []string) {
+func (c *testCluster) stepsWith(fit placement.Fitter) (out []string) {
 	for _, s := range scheduler.New(fit).Decide(c.Snapshot).ReportedSteps() {
 		out = append(out, stepText(s))
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -56,14 +56,14 @@ func (d *decision) settleRequests() {
 		return cmp.Compare(priorityOf(d.gangs[b.Gang]), priorityOf(d.gangs[a.Gang]))
 	})
 	// Reserve the nodes of all complete requests first, so that no gang takes the nodes that were bought for another one.
-	reserved := map[*snapshot.CapacityRequest][]*cluster.Node{}
+	reserved := map[*snapshot.CapacityRequest][]*placement.Node{}
 	for _, b := range complete {
 		if g := d.gangs[b.Gang]; g != nil && !b.Warm {
 			reserved[b] = d.reserveBoughtNodes(g)
 		}
 	}
 	defer d.unplace(d.placeholdersOfIncomplete(complete))
-	var kept []*cluster.Node
+	var kept []*placement.Node
 	for _, b := range complete {
 		if d.usePurchase(b); d.purchases[b.Gang] != nil { // The gang keeps waiting, so the next gang must not take its nodes either.
 			kept = append(kept, reserved[b]...)
@@ -214,7 +214,7 @@ const maxUnluckyPurchases = 3
 // gang cannot start.
 func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 	return slices.ContainsFunc(d.snapshot.Nodes, func(n *snapshot.Node) bool {
-		if !scaling.HasInstance(b, n.InstanceID) || !cluster.HasCapacity(n, p) {
+		if !scaling.HasInstance(b, n.InstanceID) || !placement.HasCapacity(n, p) {
 			return false
 		}
 		reason, err := d.nodes.FitsEmpty(p, n)
@@ -224,7 +224,7 @@ func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 
 // useOwn places pods on the usable nodes that were bought for their gang.
 func (d *decision) useOwn(item *queue.Item) facts.Result {
-	return d.place(item, cluster.Search{Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}, plan.Running)
+	return d.place(item, placement.Search{Accept: func(n *placement.Node) bool { return d.boughtFor(item.Gang, n) }}, plan.Running)
 }
 
 // holdForPurchase holds the capacity that a gang needs while it waits for the rest of its nodes. It prefers the gang's own nodes, and also
@@ -232,10 +232,10 @@ func (d *decision) useOwn(item *queue.Item) facts.Result {
 func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 	progress := d.purchases[item.Gang.ID]
 	waits := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
-	anywhere := cluster.Search{UpTo: cluster.Booting, Gang: item.Gang}
+	anywhere := placement.Search{UpTo: placement.Booting, Gang: item.Gang}
 	// Whether the nodes share a topology domain is known only when all of them have registered.
-	own := cluster.Search{UpTo: cluster.Booting, Gang: item.Gang, AnyDomain: true}
-	own.Accept = func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }
+	own := placement.Search{UpTo: placement.Booting, Gang: item.Gang, AnyDomain: true}
+	own.Accept = func(n *placement.Node) bool { return d.boughtFor(item.Gang, n) }
 
 	checkpoint, rest := d.journal.Checkpoint(), *item
 	if d.hasBoughtForRestart(item.Gang) {
@@ -284,7 +284,7 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 }
 
 // boughtFor reports whether a node was bought for a gang.
-func (d *decision) boughtFor(g *gang.Info, n *cluster.Node) bool {
+func (d *decision) boughtFor(g *gang.Info, n *placement.Node) bool {
 	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
 		return b.Gang == g.ID && isOfRequest(n.Node, b)
 	})
@@ -296,7 +296,7 @@ func isOfRequest(n *snapshot.Node, b *snapshot.CapacityRequest) bool {
 }
 
 // reserveBoughtNodes reserves the nodes that were bought for a gang, and returns them.
-func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
+func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*placement.Node) {
 	for _, n := range d.snapshot.Nodes {
 		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && d.boughtFor(g, node) {
 			reserved = append(reserved, node)
@@ -308,7 +308,7 @@ func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*cluster.Node) {
 		}
 	}
 	for _, node := range reserved {
-		d.nodes.Reserve(node, cluster.Reservation{Gang: g})
+		d.nodes.Reserve(node, placement.Reservation{Gang: g})
 	}
 	return reserved
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -26,7 +26,7 @@ func (d *decision) orEvict(awaitNodes strategy) strategy {
 		if !found.Holds || found.LaterVictims == nil && (!mayWin || !d.mayStopWork(item)) {
 			return found
 		}
-		prices := prices{d.worthOn(d.largestNode(d.nodes.Changes[changes:], cluster.Booting)), max(0, found.ETA.Sub(d.now))}
+		prices := prices{d.worthOn(d.largestNode(d.nodes.Changes[changes:], placement.Booting)), max(0, found.ETA.Sub(d.now))}
 		d.journal.Rollback(checkpoint)
 		evicting := d.evict(item)
 		if d.journal.Rollback(checkpoint); !evicting.Holds {
@@ -44,7 +44,7 @@ func (d *decision) evictOrExchange(item *queue.Item) facts.Result {
 	if d.market == nil || !slices.ContainsFunc(evicting.Victims, stopsWork) {
 		return evicting
 	}
-	node := d.largestNode(d.nodes.Changes[changes:], cluster.Free)
+	node := d.largestNode(d.nodes.Changes[changes:], placement.Free)
 	d.journal.Rollback(checkpoint)
 	why, _ := d.trialPurchase(item.Gang).Add(item.Pods) // The real purchase has already reported any error.
 	if d.journal.Rollback(checkpoint); why == nil || !why.WaitsForRoom() || gainsLittle(why.Limit, item) {
@@ -111,7 +111,7 @@ func (d *decision) costOfVictims(item *queue.Item, victims []*preempt.Victim, p 
 
 // largestNode returns the node with the most GPUs among some placements, or nil if there is none. Only nodes of a node group count, and
 // only if they are not available sooner than from.
-func (d *decision) largestNode(placed []snapshot.PlannedChange, from cluster.Availability) (node *snapshot.Node) {
+func (d *decision) largestNode(placed []snapshot.PlannedChange, from placement.Availability) (node *snapshot.Node) {
 	for _, c := range placed {
 		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < from {
 			continue

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -150,8 +150,8 @@ func (d *decision) satisfy(c claim, g *gang.Info) {
 		case c == purchased:
 			result = d.try(item, facts.Result{}, d.useOwn, d.awaitOwn)
 		case c == relocated:
-			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.onDestinations(cluster.Free, plan.Running)),
-				d.onDestinations(cluster.Terminating, plan.WaitingForPreemption), d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
+			result = d.try(item, facts.Result{}, d.sparingEmptyNodes(d.onDestinations(placement.Free, plan.Running)),
+				d.onDestinations(placement.Terminating, plan.WaitingForPreemption), d.useElsewhere, d.awaitElsewhere, d.useFree, d.awaitTerminating)
 		case c == granted && !d.isGranted(g, item.Unit):
 		case c == planned && item.Unit == nil && (d.preemptionDelay(g) == 0 || !d.evictsFirst(g)):
 			result = d.try(item, facts.Result{}, d.useFree, d.awaitTerminating, d.awaitBooting)
@@ -196,7 +196,7 @@ func (d *decision) awaitOwn(item *queue.Item) facts.Result {
 	if progress == nil {
 		return facts.Result{}
 	}
-	own := cluster.Search{UpTo: cluster.Booting, Accept: func(n *cluster.Node) bool { return d.boughtFor(item.Gang, n) }}
+	own := placement.Search{UpTo: placement.Booting, Accept: func(n *placement.Node) bool { return d.boughtFor(item.Gang, n) }}
 	if !d.place(item, own, plan.WaitingForNodes).Holds {
 		return facts.Result{}
 	}

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -155,8 +155,8 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 // fitElsewhere places all victims on other nodes of the same zone.
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
-		ok, _ := d.preemption.PlaceAgain(v, cluster.Search{ // After an error, the node simply stays.
-			Accept: func(o *cluster.Node) bool { return !v.RunsOn(o.Name) && o.Zone == n.Zone },
+		ok, _ := d.preemption.PlaceAgain(v, placement.Search{ // After an error, the node simply stays.
+			Accept: func(o *placement.Node) bool { return !v.RunsOn(o.Name) && o.Zone == n.Zone },
 		})
 		if !ok {
 			return false
@@ -174,7 +174,7 @@ func (d *decision) staysWarmWithout(n *snapshot.Node) bool {
 		if b.Invalid != "" {
 			continue
 		}
-		if ok, _ := d.nodes.Place(d.podsOfBuffer(b), cluster.Search{}); !ok {
+		if ok, _ := d.nodes.Place(d.podsOfBuffer(b), placement.Search{}); !ok {
 			return false
 		}
 	}

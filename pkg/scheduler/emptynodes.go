@@ -3,9 +3,9 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -42,11 +42,11 @@ func (d *decision) mayRearrange(item *queue.Item) bool {
 
 // placeWithout places an item and the holds of other gangs again, so that a node stays empty and no other empty node is used instead. If that
 // is not possible, it changes nothing.
-func (d *decision) placeWithout(spared *cluster.Node, item *queue.Item) {
+func (d *decision) placeWithout(spared *placement.Node, item *queue.Item) {
 	others := d.holdsOfOthers(item)
-	holds, used := append([]hold{{item: item, pods: item.Pods}}, others...), map[*cluster.Node]bool{}
+	holds, used := append([]hold{{item: item, pods: item.Pods}}, others...), map[*placement.Node]bool{}
 	for k, h := range holds {
-		holds[k].accept = func(n *cluster.Node) bool { return n != spared && (used[n] || n.RunsAnyway()) }
+		holds[k].accept = func(n *placement.Node) bool { return n != spared && (used[n] || n.RunsAnyway()) }
 		for _, p := range h.pods {
 			used[d.nodes.NodeOf(p)] = true
 		}

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // spareCapacity maps the nodes on which an item will run to the capacity that the item leaves unused there.
-type spareCapacity = map[*cluster.Node]snapshot.Resources
+type spareCapacity = map[*placement.Node]snapshot.Resources
 
 // plannedStart returns the running gang after whose end an item is expected to fit, and the nodes that the item will then use. It returns
 // nil if the item does not fit even after all gangs with a known end have ended.
@@ -46,10 +46,10 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 func (d *decision) placedSoon(item *queue.Item) spareCapacity {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	changes := len(d.nodes.Changes)
-	if !d.place(item, cluster.Search{UpTo: cluster.Terminating}, plan.WaitingForPreemption).Holds {
+	if !d.place(item, placement.Search{UpTo: placement.Terminating}, plan.WaitingForPreemption).Holds {
 		return nil
 	}
-	return d.spare(changes, (*cluster.Node).FreeSoon)
+	return d.spare(changes, (*placement.Node).FreeSoon)
 }
 
 // Runtimes are estimates, so a gang still counts as ending for a while after its expected end. Otherwise, a small delay

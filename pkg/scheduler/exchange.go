@@ -3,10 +3,10 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -27,7 +27,7 @@ func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
 		}
 		before := d.victims.Evicted
 		victims := append(d.preemption.EvictFinished(), d.evictIdle(g)...)
-		victims = append(victims, d.preemption.Vacate(preemptorOf(item, cluster.Search{}),
+		victims = append(victims, d.preemption.Vacate(preemptorOf(item, placement.Search{}),
 			func(n *snapshot.Node) bool {
 				return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && d.market.MayGiveWay(n)
 			},
@@ -47,7 +47,7 @@ func (d *decision) useVacated(item *queue.Item, victims []*preempt.Victim) facts
 	var err error
 	if d.awaitTerminating(item).Holds {
 		placed = item
-		victims, err = d.preemption.Needed(preemptorOf(item, cluster.Search{UpTo: cluster.Terminating}), victims)
+		victims, err = d.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
 	} else {
 		d.holdRoom(item)
 	}
@@ -135,7 +135,7 @@ func (d *decision) holdRoom(item *queue.Item) bool {
 	d.journal.Record(func() { d.room[item.Gang] = held })
 	for _, n := range d.snapshot.Nodes {
 		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && (room.Freed[n.InstanceID] || room.Kept[n.InstanceID]) {
-			d.nodes.Reserve(node, cluster.Reservation{Gang: item.Gang})
+			d.nodes.Reserve(node, placement.Reservation{Gang: item.Gang})
 			d.room[item.Gang] = append(d.room[item.Gang], node)
 		}
 	}
@@ -150,7 +150,7 @@ func (d *decision) holdRoom(item *queue.Item) bool {
 // releaseRoom ends the reservations that holdRoom has made for a gang. Once its pods have a place, other gangs may use what they leave free.
 func (d *decision) releaseRoom(g *gang.Info) {
 	if held := d.room[g]; len(held) > 0 {
-		d.nodes.Unreserve(slices.DeleteFunc(slices.Clone(held), func(n *cluster.Node) bool { return n.Reservation == nil })...)
+		d.nodes.Unreserve(slices.DeleteFunc(slices.Clone(held), func(n *placement.Node) bool { return n.Reservation == nil })...)
 		d.room[g] = nil
 		d.journal.Record(func() { d.room[g] = held })
 	}

@@ -3,8 +3,8 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -25,11 +25,11 @@ func (d *decision) evictingFinished(find strategy) strategy {
 			return found
 		}
 		// A pod that depends on other pods has to be placed again to find out whether a victim can stay beside it.
-		used := map[*cluster.Node]bool{}
+		used := map[*placement.Node]bool{}
 		for _, p := range item.Pods {
 			used[d.nodes.NodeOf(p)] = true
 		}
-		sameNodes := cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return used[n] }}
+		sameNodes := placement.Search{UpTo: placement.Terminating, Accept: func(n *placement.Node) bool { return used[n] }}
 		victims, err := d.preemption.Needed(preemptorOf(item, sameNodes), victims)
 		switch {
 		case err != nil:

@@ -3,9 +3,9 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -18,15 +18,15 @@ type hold struct {
 	item *queue.Item
 	pods []*snapshot.Pod
 	// upTo is the latest availability that the pods may be moved to.
-	upTo cluster.Availability
+	upTo placement.Availability
 	// accept limits the nodes that the pods may be moved to, unless it is nil.
-	accept func(*cluster.Node) bool
+	accept func(*placement.Node) bool
 	// standsIn is true if the pods only stand in for the replacements of relocated pods.
 	standsIn bool
 }
 
-func (h hold) search() cluster.Search {
-	return cluster.Search{UpTo: h.upTo, Gang: h.item.Gang, Accept: h.accept}
+func (h hold) search() placement.Search {
+	return placement.Search{UpTo: h.upTo, Gang: h.item.Gang, Accept: h.accept}
 }
 
 // maxRearrangedPods limits how many pods are placed again in order to save a purchase or an eviction.
@@ -34,9 +34,9 @@ const maxRearrangedPods = 64
 
 // noteHold records the pods of a result that can still be moved.
 func (d *decision) noteHold(item *queue.Item, result *facts.Result) {
-	h := hold{item: item, upTo: cluster.Terminating}
+	h := hold{item: item, upTo: placement.Terminating}
 	if result.Reason == plan.Running {
-		h.upTo = cluster.Free
+		h.upTo = placement.Free
 	} else if result.Reason != plan.WaitingForPreemption && !result.Terminating {
 		return
 	}
@@ -71,7 +71,7 @@ func (d *decision) movableHolds() []hold {
 	holds := slices.Clone(d.holds)
 	for _, e := range d.evictions {
 		if e.Relocates && e.Successors == nil {
-			holds = append(holds, hold{item: &queue.Item{Gang: e.Gang}, pods: e.Pods, upTo: cluster.Terminating})
+			holds = append(holds, hold{item: &queue.Item{Gang: e.Gang}, pods: e.Pods, upTo: placement.Terminating})
 		}
 	}
 	return holds
@@ -93,12 +93,12 @@ func (d *decision) moveHolds(item *queue.Item) facts.Result {
 		return facts.Result{}
 	}
 	d.release(others)
-	fits := func(upTo cluster.Availability) bool {
+	fits := func(upTo placement.Availability) bool {
 		return d.placeTogether(append([]hold{{item: item, pods: item.Pods, upTo: upTo}}, others...))
 	}
 	result := facts.Result{Reason: plan.Running, Holds: true}
-	if !fits(cluster.Free) {
-		if !d.nodes.HasTerminatingPods() || !fits(cluster.Terminating) {
+	if !fits(placement.Free) {
+		if !d.nodes.HasTerminatingPods() || !fits(placement.Terminating) {
 			return facts.Result{}
 		}
 		result.Reason = plan.WaitingForPreemption
@@ -122,7 +122,7 @@ func (d *decision) release(holds []hold) {
 // next attempt, because they may have more choices. If no order works, the search also backtracks over the nodes of the earlier holds.
 func (d *decision) placeTogether(holds []hold) bool {
 	var pods []*snapshot.Pod
-	upTo := cluster.Free
+	upTo := placement.Free
 	for _, h := range holds {
 		pods, upTo = append(pods, h.pods...), max(upTo, h.upTo)
 	}
@@ -203,7 +203,7 @@ func (d *decision) resultsOf(item *queue.Item) []*facts.Result {
 func (d *decision) nominate() {
 	for _, h := range d.holds {
 		for _, p := range h.pods {
-			if h.upTo != cluster.Terminating || h.standsIn || !p.Exists() {
+			if h.upTo != placement.Terminating || h.standsIn || !p.Exists() {
 				continue
 			}
 			if d.plan.Nominations == nil {

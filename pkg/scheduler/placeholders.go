@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -51,7 +51,7 @@ func (d *decision) placeholdersOfVacated(turns []turn) map[*gang.Info][]snapshot
 			continue
 		}
 		if item := d.nextItem(t.gang); item != nil && d.isPermitted(item) {
-			all = append(all, hold{item: item, pods: item.Pods, upTo: cluster.Terminating})
+			all = append(all, hold{item: item, pods: item.Pods, upTo: placement.Terminating})
 			if t.claim == vacated && item.Unit == nil {
 				minimums = append(minimums, all[len(all)-1])
 			}
@@ -108,13 +108,13 @@ func (d *decision) placeholdersBesideMinimum(item *queue.Item) []snapshot.Planne
 	if !slices.ContainsFunc(d.outcome(item.Gang).Open, isAtRisk) {
 		return nil
 	}
-	fits := func(search cluster.Search) bool {
+	fits := func(search placement.Search) bool {
 		defer d.journal.Rollback(d.journal.Checkpoint())
 		return d.place(item, search, plan.WaitingForNodes).Holds
 	}
-	search := cluster.Search{UpTo: cluster.Free}
+	search := placement.Search{UpTo: placement.Free}
 	if !fits(search) {
-		search.UpTo = cluster.Booting
+		search.UpTo = placement.Booting
 	}
 	checkpoint, before := d.journal.Checkpoint(), len(d.nodes.Changes)
 	d.placeUnitsOnOwn(item.Gang, isAtRisk)
@@ -136,7 +136,7 @@ func (d *decision) placeUnitsOnOwn(g *gang.Info, chosen func(*gang.Unit) bool) {
 
 // placeOnOwn places all of the pods, or none of them, on the nodes that were bought for their gang. The nodes may still be booting.
 func (d *decision) placeOnOwn(g *gang.Info, pods []*snapshot.Pod) bool {
-	own := cluster.Search{UpTo: cluster.Booting, Gang: g, Accept: func(n *cluster.Node) bool { return d.boughtFor(g, n) }}
+	own := placement.Search{UpTo: placement.Booting, Gang: g, Accept: func(n *placement.Node) bool { return d.boughtFor(g, n) }}
 	ok, _ := d.nodes.Place(pods, own) // An error is reported when these pods have their turn.
 	return ok
 }

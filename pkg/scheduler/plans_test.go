@@ -14,9 +14,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
@@ -37,7 +37,7 @@ func TestPlansAreUnchanged(t *testing.T) {
 		t.Skip("a tool for refactoring: run make plans-unchanged")
 	}
 	digests := map[string]planDigest{}
-	add := func(name string, r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) {
+	add := func(name string, r *rand.Rand, s *snapshot.Snapshot, fit placement.Fitter) {
 		history := decideRepeatedly(r, s, fit)
 		digests[name] = history.digest()
 		if name == *shownCluster {
@@ -66,7 +66,7 @@ type planHistory struct {
 }
 
 // decideRepeatedly makes plans for a cluster. After each one, it applies the plan and changes the cluster at random.
-func decideRepeatedly(r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) *planHistory {
+func decideRepeatedly(r *rand.Rand, s *snapshot.Snapshot, fit placement.Fitter) *planHistory {
 	const decisions = 6
 	h, sched := &planHistory{}, scheduler.New(fit)
 	for k := range decisions {

@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -42,7 +42,7 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 }
 
 // preemptorOf converts an item into the input of the search for victims.
-func preemptorOf(item *queue.Item, search cluster.Search) preempt.Preemptor {
+func preemptorOf(item *queue.Item, search placement.Search) preempt.Preemptor {
 	search.Gang = item.Gang
 	return preempt.Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request, Search: search}
 }
@@ -53,7 +53,7 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 	if !d.mayStopWork(item) {
 		return facts.Result{}
 	}
-	before, p := d.victims.Evicted, preemptorOf(item, cluster.Search{UpTo: cluster.Terminating})
+	before, p := d.victims.Evicted, preemptorOf(item, placement.Search{UpTo: placement.Terminating})
 	p.Relocate = true
 	victims, _, err := d.preemption.Evict(p)
 	var protected *preempt.Protection
@@ -103,7 +103,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 // awaitToEvict holds the capacity and the quota of pods that have already bought their nodes, and will evict when these are usable.
 // Otherwise, the next gang would count on the same victims, and buy nodes as well.
 func (d *decision) awaitToEvict(item *queue.Item) facts.Result {
-	victims, _, err := d.findVictims(preemptorOf(item, cluster.Search{UpTo: cluster.Booting}))
+	victims, _, err := d.findVictims(preemptorOf(item, placement.Search{UpTo: placement.Booting}))
 	switch {
 	case err != nil:
 		return failure(err)
@@ -123,7 +123,7 @@ func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item) (victims
 	checkpoint := d.journal.Checkpoint()
 	search := func() {
 		d.journal.Rollback(checkpoint)
-		err = p.AddWith(item.Pods, func(s cluster.Search) (ok bool, err error) {
+		err = p.AddWith(item.Pods, func(s placement.Search) (ok bool, err error) {
 			victims, _, err = d.findVictims(preemptorOf(item, s))
 			return victims != nil, err
 		})
@@ -155,7 +155,7 @@ func (d *decision) needsNewNodes(item *queue.Item) bool {
 
 func (d *decision) isOnNewNode(p *snapshot.Pod) bool {
 	n := d.nodes.NodeOf(p)
-	return n != nil && n.Availability >= cluster.Booting
+	return n != nil && n.Availability >= placement.Booting
 }
 
 // evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before
@@ -346,13 +346,13 @@ func (d *decision) evictsFirst(g *gang.Info) bool {
 		return false
 	}
 	return g.PurchaseAttempts > 0 ||
-		g.HasReservation && slices.ContainsFunc(d.nodes.Upcoming, func(n *cluster.Node) bool {
+		g.HasReservation && slices.ContainsFunc(d.nodes.Upcoming, func(n *placement.Node) bool {
 			return d.isLate(n, delay)
 		})
 }
 
 // isLate reports whether a node has been booting for longer than the given delay.
-func (d *decision) isLate(n *cluster.Node, delay time.Duration) bool {
+func (d *decision) isLate(n *placement.Node, delay time.Duration) bool {
 	g := d.snapshot.NodeGroup(n.Group)
-	return n.Availability == cluster.Booting && g != nil && d.hasPassed(n.ReadyAt.Add(delay-g.ExpectedBootTime))
+	return n.Availability == placement.Booting && g != nil && d.hasPassed(n.ReadyAt.Add(delay-g.ExpectedBootTime))
 }

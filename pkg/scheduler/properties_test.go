@@ -11,9 +11,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler"
 	"github.com/capmgr/capmgr/test/framework/tenancy"
 )
@@ -198,7 +198,7 @@ func TestIndexMatchesLinearScan(t *testing.T) {
 // new one.
 func TestIncrementalDecisionMatchesFull(t *testing.T) {
 	const rounds = 12
-	compare := func(t *testing.T, r *rand.Rand, s *snapshot.Snapshot, fit cluster.Fitter) {
+	compare := func(t *testing.T, r *rand.Rand, s *snapshot.Snapshot, fit placement.Fitter) {
 		sched := scheduler.New(fit)
 		for round := range rounds {
 			p := sched.Decide(s)
@@ -221,7 +221,7 @@ func TestIncrementalDecisionMatchesFull(t *testing.T) {
 	}
 }
 
-func comparePlans(t *testing.T, s *snapshot.Snapshot, fit cluster.Fitter) {
+func comparePlans(t *testing.T, s *snapshot.Snapshot, fit placement.Fitter) {
 	t.Helper()
 	distinct := clone(s)
 	for _, n := range distinct.Nodes {
@@ -234,7 +234,7 @@ func comparePlans(t *testing.T, s *snapshot.Snapshot, fit cluster.Fitter) {
 }
 
 // originalClasses is a Fitter that ignores what follows a slash in the class of a node.
-type originalClasses struct{ cluster.Fitter }
+type originalClasses struct{ placement.Fitter }
 
 func (f originalClasses) Fits(
 	p *snapshot.Pod, n *snapshot.Node, c []snapshot.PlannedChange, soon bool,

@@ -4,10 +4,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -21,7 +21,7 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 
 // onDestinations returns a strategy that places the replacements for relocated pods on the nodes that were planned for them. On other
 // nodes, they might be in the way of the gang that they were moved for, or keep another empty node alive, and would be moved again.
-func (d *decision) onDestinations(upTo cluster.Availability, reason plan.Reason) strategy {
+func (d *decision) onDestinations(upTo placement.Availability, reason plan.Reason) strategy {
 	return func(item *queue.Item) facts.Result {
 		var places []snapshot.Destination
 		for _, r := range d.snapshot.Relocations {
@@ -29,18 +29,18 @@ func (d *decision) onDestinations(upTo cluster.Availability, reason plan.Reason)
 				places = append(places, r.Destinations...)
 			}
 		}
-		return d.place(item, cluster.Search{UpTo: upTo, Admit: d.admitTo(places)}, reason)
+		return d.place(item, placement.Search{UpTo: upTo, Admit: d.admitTo(places)}, reason)
 	}
 }
 
 // admitTo returns a filter that lets one pod take each of some places. Pods may return to a node that they have left, so it is not enough
 // to name the nodes: one more pod there would take the room that was made for another gang.
-func (d *decision) admitTo(places []snapshot.Destination) func(*snapshot.Pod, *cluster.Node) bool {
+func (d *decision) admitTo(places []snapshot.Destination) func(*snapshot.Pod, *placement.Node) bool {
 	changes, planned := len(d.nodes.Changes), map[snapshot.Destination]int{}
 	for _, place := range places {
 		planned[place]++
 	}
-	return func(p *snapshot.Pod, n *cluster.Node) bool {
+	return func(p *snapshot.Pod, n *placement.Node) bool {
 		left := planned[snapshot.Destination{Group: p.Group, Node: n.Name}]
 		for _, c := range d.nodes.Changes[changes:] {
 			if left > 0 && c.Node == n.Node && c.Pod.Group == p.Group {
@@ -58,13 +58,13 @@ func (d *decision) useElsewhere(item *queue.Item) facts.Result {
 
 // awaitElsewhere is like useElsewhere, but also uses the capacity of terminating pods.
 func (d *decision) awaitElsewhere(item *queue.Item) facts.Result {
-	search := cluster.Search{UpTo: cluster.Terminating, Accept: d.elsewhere(item.Gang)}
+	search := placement.Search{UpTo: placement.Terminating, Accept: d.elsewhere(item.Gang)}
 	return d.place(item, search, plan.WaitingForPreemption)
 }
 
 // elsewhere returns a filter that accepts all nodes except the ones that a relocated gang has left to make room for others.
-func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
-	return func(n *cluster.Node) bool {
+func (d *decision) elsewhere(g *gang.Info) func(*placement.Node) bool {
+	return func(n *placement.Node) bool {
 		return !slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool {
 			return belongsTo(g, r) && leaves(r, n)
 		})
@@ -73,7 +73,7 @@ func (d *decision) elsewhere(g *gang.Info) func(*cluster.Node) bool {
 
 // leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
 // the same node.
-func leaves(r *snapshot.Relocation, n *cluster.Node) bool {
+func leaves(r *snapshot.Relocation, n *placement.Node) bool {
 	return slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Sharing.Count == 0 })
 }
 
@@ -92,9 +92,9 @@ func (d *decision) holdForRelocated() {
 		if g != nil {
 			d.queues.Use(g, gang.Sum(pods), snapshot.Resources{})
 		}
-		elsewhere := cluster.Search{UpTo: cluster.Terminating, Admit: d.admitTo(r.Destinations)}
+		elsewhere := placement.Search{UpTo: placement.Terminating, Admit: d.admitTo(r.Destinations)}
 		if len(r.Destinations) == 0 {
-			elsewhere = cluster.Search{UpTo: cluster.Terminating, Accept: func(n *cluster.Node) bool { return !leaves(r, n) }}
+			elsewhere = placement.Search{UpTo: placement.Terminating, Accept: func(n *placement.Node) bool { return !leaves(r, n) }}
 		}
 		d.holdStandIns(g, d.placeStandIns(pods, elsewhere))
 	}
@@ -104,7 +104,7 @@ func (d *decision) holdForRelocated() {
 // again while it has running pods, which tie it to one.
 func (d *decision) holdStandIns(g *gang.Info, placed []*snapshot.Pod) {
 	if len(placed) > 0 && g != nil && (!g.RequiresDomain() || len(g.Running) == 0) {
-		d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: cluster.Terminating, standsIn: true})
+		d.holds = append(d.holds, hold{item: &queue.Item{Gang: g}, pods: placed, upTo: placement.Terminating, standsIn: true})
 	}
 }
 
@@ -130,7 +130,7 @@ func (d *decision) movingPods(g *gang.Info, group string) (n int) {
 }
 
 // placeStandIns places a copy of each pod that fits, and returns these copies.
-func (d *decision) placeStandIns(pods []*snapshot.Pod, search cluster.Search) (placed []*snapshot.Pod) {
+func (d *decision) placeStandIns(pods []*snapshot.Pod, search placement.Search) (placed []*snapshot.Pod) {
 	for _, p := range pods {
 		standIn := new(*p)
 		standIn.Node, standIn.Terminating = "", false

@@ -3,8 +3,8 @@ package scheduler
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -63,7 +63,7 @@ func (d *decision) buysInVain(o *facts.Outcome) bool {
 		return false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	holds := append(d.movableHolds(), hold{item: &queue.Item{Gang: o.Info}, pods: o.Purchase.Pods(), upTo: cluster.Booting})
+	holds := append(d.movableHolds(), hold{item: &queue.Item{Gang: o.Info}, pods: o.Purchase.Pods(), upTo: placement.Booting})
 	d.release(holds)
 	return d.placeTogether(holds)
 }

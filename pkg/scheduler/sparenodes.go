@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -42,7 +42,7 @@ func (d *decision) upsetsSpread(step plan.Step, others []*facts.Outcome) bool {
 	return slices.ContainsFunc(others, func(o *facts.Outcome) bool {
 		return o.Result.Reason == plan.WaitingForNodes && o.Ref() != request.Gang &&
 			slices.ContainsFunc(request.Purchases, func(part plan.RequestedNodes) bool {
-				return cluster.AddsDomain(d.snapshot.NodeGroup(part.Group).In(part.Zone).Template, o.Result.Placed)
+				return placement.AddsDomain(d.snapshot.NodeGroup(part.Group).In(part.Zone).Template, o.Result.Placed)
 			})
 	})
 }
@@ -173,7 +173,7 @@ func (d *decision) placeForRetry() {
 	for _, r := range d.unavailable(endsSoon) {
 		for _, item := range append([]*queue.Item{r.Item}, d.skippedFor(r.Item.Gang)...) {
 			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.
-			search := cluster.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0}
+			search := placement.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0}
 			if placed, _ := d.nodes.PlaceSome(item.Pods, search); placed == 0 {
 				break
 			}

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -50,7 +50,7 @@ func (d *decision) markUnschedulable(r *facts.Result) {
 	}
 	for _, c := range r.Placed {
 		n := d.nodes.Find(c.Node)
-		hasRoomNow := n != nil && n.Availability == cluster.Free && !n.Free().IsNegative()
+		hasRoomNow := n != nil && n.Availability == placement.Free && !n.Free().IsNegative()
 		if hasRoomNow && (r.Autoscaler != nil || n.Group == "") && d.isForAutoscaler(c.Pod) {
 			mark(c.Pod, n.Name)
 		}

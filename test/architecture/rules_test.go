@@ -5,7 +5,7 @@ package architecture
 
 // layers are the folders of pkg, from the top down. A package may import its own folder, the folders after it, and api.
 var layers = []string{
-	"cli", "manager", "console", "simulate", "execute", "state", "scheduler", "scaling",
+	"cli", "manager", "console", "simulate", "execute", "state", "scheduler", "scaling", "placement",
 	"metrics", "ledger", "fit", "workload", "gpu", "cloud", "model", "util",
 }
 
@@ -23,8 +23,9 @@ var stricterImports = []struct {
 	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/cloud/catalog", "pkg/util/...", "api/tags"}},
 	{"pkg/gpu/agent/...", []string{"pkg/util/...", "api/v1alpha1"}},
 	{"pkg/ledger", []string{"pkg/model/...", "pkg/util/...", "api/v1alpha1"}},
-	{"pkg/scaling", []string{"pkg/model/...", "pkg/util/backoff"}},
-	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/scaling", "pkg/scheduler/..."}},
+	{"pkg/placement/...", []string{"pkg/model/...", "pkg/placement/..."}},
+	{"pkg/scaling", []string{"pkg/model/...", "pkg/placement", "pkg/util/backoff"}},
+	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/placement/...", "pkg/scaling", "pkg/scheduler/..."}},
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli"}},
 	// The reference would repeat the mistakes of any code that it shared with the decision.
@@ -72,7 +73,7 @@ const (
 // deciding lists the packages that compute a plan from a snapshot, or that define these two types. They must be pure
 // functions, so that the same snapshot always gives the same result.
 var deciding = []string{
-	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/console/overview", "pkg/util/backoff",
+	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/placement/...", "pkg/console/overview", "pkg/util/backoff",
 }
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.

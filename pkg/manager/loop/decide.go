@@ -9,9 +9,9 @@ import (
 	"github.com/go-logr/logr"
 
 	"github.com/capmgr/capmgr/pkg/metrics"
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
@@ -22,7 +22,7 @@ const exclusionTime = 10 * time.Minute
 // single object cannot stop all scheduling.
 type decider struct {
 	fit interface {
-		cluster.Fitter
+		placement.Fitter
 		Begin(s *snapshot.Snapshot)
 	}
 	log logr.Logger

@@ -1,11 +1,11 @@
 package explain
 
 import (
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -27,7 +27,7 @@ func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 		return nil
 	}
 	pod := r.Nodes.Pod
-	sets, err := x.Nodes.Survey(pod, cluster.Search{Gang: r.Item.Gang})
+	sets, err := x.Nodes.Survey(pod, placement.Search{Gang: r.Item.Gang})
 	if err != nil { // The next decision gets the same error, and reports it in the status.
 		return nil
 	}
@@ -41,7 +41,7 @@ func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 	return details
 }
 
-func nodeLines(sets []cluster.NodeSet) (lines []plan.NodeLine) {
+func nodeLines(sets []placement.NodeSet) (lines []plan.NodeLine) {
 	others := 0
 	for k := range sets {
 		s := &sets[k]
@@ -64,21 +64,21 @@ func nodeLines(sets []cluster.NodeSet) (lines []plan.NodeLine) {
 }
 
 // nodeObstacleText says what keeps a pod off some nodes. It leaves out their GPUs, which the table has in other columns.
-func nodeObstacleText(s *cluster.NodeSet) message.Text {
+func nodeObstacleText(s *placement.NodeSet) message.Text {
 	switch {
 	case s.Fits:
 		return message.Plain("none")
-	case s.Kind == cluster.WithoutGPUs:
+	case s.Kind == placement.WithoutGPUs:
 		return message.Plain("no GPUs")
-	case s.Kind == cluster.Full && s.Resource == snapshot.GPU:
+	case s.Kind == placement.Full && s.Resource == snapshot.GPU:
 		return message.Plain("GPUs are in use")
-	case s.Kind == cluster.Full && s.Resource != snapshot.NumDimensions:
+	case s.Kind == placement.Full && s.Resource != snapshot.NumDimensions:
 		return message.Format("at most %s free", s.Resource.Format(s.Most))
-	case s.Kind == cluster.TooSmall:
+	case s.Kind == placement.TooSmall:
 		return message.Format("too small: at most %s in all", s.Resource.Format(s.Most))
-	case s.Kind == cluster.Reserved:
+	case s.Kind == placement.Reserved:
 		return message.Format("reserved for %s", snapshot.Mention(s.Text))
-	case s.Kind == cluster.RejectedByKubelet:
+	case s.Kind == placement.RejectedByKubelet:
 		return message.Plain("the kubelet recently rejected a similar pod: " + s.Text)
 	}
 	return message.Plain(ruleText(&s.Obstacle))

@@ -9,11 +9,11 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -24,7 +24,7 @@ import (
 type Decision struct {
 	Snapshot *snapshot.Snapshot
 	Queues   *queue.Tree
-	Nodes    *cluster.Model
+	Nodes    *placement.Model
 	Victims  *preempt.Index
 	Market   *scaling.Market // Market is nil if there are no node groups.
 	Phrases  *Phrases        // A new one is used if it is nil.

@@ -3,10 +3,10 @@ package explain
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -21,7 +21,7 @@ func (x *Explainer) addUnusableGPUs(r *facts.Result, s *plan.Status) {
 	if gpus := pod.Request.MilliGPU; gpus == 0 || gpus > x.Nodes.GPUsFreeSoon {
 		return
 	}
-	sets, _ := x.Nodes.Survey(pod, cluster.Search{Gang: r.Item.Gang}) // After an error, there is nothing to add.
+	sets, _ := x.Nodes.Survey(pod, placement.Search{Gang: r.Item.Gang}) // After an error, there is nothing to add.
 	for k := range sets {
 		if set := &sets[k]; !set.Fits && set.FreeGPUs >= pod.Request.MilliGPU {
 			s.Message = s.Message.Then("It cannot use the free GPUs of %s: %s", otherNode(set.Nearest), nodeObstacleText(set))
@@ -40,10 +40,10 @@ func (x *Explainer) addFragmentation(r *facts.Result, s *plan.Status) {
 		return
 	}
 	nearest, needs := &r.Nodes.Obstacles[0], r.Nodes.Pod.Request.MilliGPU
-	lacksOtherThings := slices.ContainsFunc(r.Nodes.Obstacles, func(o cluster.Obstacle) bool {
-		return o.Kind != cluster.WithoutGPUs && (!isShortage(&o) || o.Resource != snapshot.GPU)
+	lacksOtherThings := slices.ContainsFunc(r.Nodes.Obstacles, func(o placement.Obstacle) bool {
+		return o.Kind != placement.WithoutGPUs && (!isShortage(&o) || o.Resource != snapshot.GPU)
 	})
-	if lacksOtherThings || nearest.Kind != cluster.Full || nearest.Most < 1000 || x.Nodes.GPUsFreeSoon < needs {
+	if lacksOtherThings || nearest.Kind != placement.Full || nearest.Most < 1000 || x.Nodes.GPUsFreeSoon < needs {
 		return
 	}
 	s.Message = s.Message.Then("The cluster has %s free, but they are spread over several nodes", roughGPUs(x.Nodes.GPUsFreeSoon))

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -17,7 +17,7 @@ func TestWordingForStrangers(t *testing.T) {
 	fitError := errors.New("volume secret-data not found")
 	for want, text := range map[string]func(*fixture) message.Text{
 		"At least 10 other workloads of another queue come first": func(f *fixture) message.Text {
-			f.findNoNode(cluster.Obstacle{Kind: cluster.Full})
+			f.findNoNode(placement.Obstacle{Kind: placement.Full})
 			var s plan.Status
 			f.x.addPlace(f.Outcome, f.Info, maxPlaces+1, &s)
 			return s.NextAction

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -138,13 +138,13 @@ func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 		return "", "Add nodes, or configure a node group"
 	}
 	switch r.Nodes.Obstacles[0].Kind {
-	case cluster.Mismatch:
+	case placement.Mismatch:
 		return "", "Change the constraints of the pod, or add nodes that satisfy them"
-	case cluster.TooSmall:
+	case placement.TooSmall:
 		return "", "Request less per pod, or add larger nodes"
-	case cluster.WithoutGPUs:
+	case placement.WithoutGPUs:
 		return "", "Add nodes with GPUs, or configure a node group"
-	case cluster.Unusable:
+	case placement.Unusable:
 		return "It starts when the nodes can be used again", "Check the nodes"
 	}
 	return "It starts when enough other workloads end", "Add nodes, or configure a node group"
@@ -217,7 +217,7 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 			s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(users[0].gang.Ref().Mention(), message.Text{}))
 		}
 	case o.Result.Reason == plan.NoNodeFits:
-		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == cluster.Full {
+		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == placement.Full {
 			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
 				where := message.Format(" on node %s", message.NodeName(nearest.Nearest))
 				s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(g.Ref().Mention(), where))
@@ -256,7 +256,7 @@ func (x *Explainer) estimatedStart(g *gang.Info, otherwise time.Time) time.Time 
 
 // largestOn returns the gang that uses most of the missing resource on the node that comes nearest to fitting. It returns
 // nil if no other gang uses any.
-func (x *Explainer) largestOn(full *cluster.Obstacle, except *gang.Info) (largest *gang.Info) {
+func (x *Explainer) largestOn(full *placement.Obstacle, except *gang.Info) (largest *gang.Info) {
 	n, used, most, resource := x.Snapshot.Node(full.Nearest), map[snapshot.GangID]int64{}, int64(0), full.Resource
 	if n == nil || resource == snapshot.NumDimensions {
 		return nil

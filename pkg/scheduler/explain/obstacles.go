@@ -6,16 +6,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
 // obstaclesKey has all that the text for a diagnosis depends on.
 type obstaclesKey struct {
-	obstacles [maxObstacles]cluster.Obstacle
+	obstacles [maxObstacles]placement.Obstacle
 	needs     snapshot.Resources // This has the pod's requests for the resources that nodes are short of.
 	wording   wording
 }
@@ -29,7 +29,7 @@ type wording struct {
 // obstacleTexts has the texts of a decision. Thousands of different pods may wait for the same reason.
 type obstacleTexts map[obstaclesKey]message.Text
 
-func (t obstacleTexts) of(d *cluster.Diagnosis, w wording) message.Text {
+func (t obstacleTexts) of(d *placement.Diagnosis, w wording) message.Text {
 	if len(d.Obstacles) > maxObstacles {
 		return obstaclesText(d, w)
 	}
@@ -72,7 +72,7 @@ func (x *Explainer) NodesText(r *facts.Result) message.Text {
 
 // nodesKey is the same for gangs with equal pods, which share one diagnosis.
 type nodesKey struct {
-	diagnosis *cluster.Diagnosis
+	diagnosis *placement.Diagnosis
 	fit       int
 }
 
@@ -81,16 +81,16 @@ type nodesKey struct {
 const maxObstacles = 4
 
 // obstaclesText names every obstacle and how many nodes it concerns.
-func obstaclesText(d *cluster.Diagnosis, w wording) message.Text {
-	obstacles := slices.DeleteFunc(slices.Clone(d.Obstacles), func(o cluster.Obstacle) bool {
-		return o.Kind == cluster.WithoutGPUs
+func obstaclesText(d *placement.Diagnosis, w wording) message.Text {
+	obstacles := slices.DeleteFunc(slices.Clone(d.Obstacles), func(o placement.Obstacle) bool {
+		return o.Kind == placement.WithoutGPUs
 	})
 	switch {
 	case len(d.Obstacles) == 0:
 		return message.Plain("there are no nodes")
 	case len(obstacles) == 0:
 		return message.Plain("no node has GPUs")
-	case len(d.Obstacles) == 1 && obstacles[0].Kind == cluster.Mismatch:
+	case len(d.Obstacles) == 1 && obstacles[0].Kind == placement.Mismatch:
 		return message.Plain("all nodes are ruled out: " + ruleText(&obstacles[0]))
 	case len(obstacles) == 1:
 		return onlyObstacleText(&obstacles[0], d.Pod.Request, w)
@@ -120,19 +120,19 @@ func obstaclesText(d *cluster.Diagnosis, w wording) message.Text {
 	return message.List(texts...)
 }
 
-func isShortage(o *cluster.Obstacle) bool {
-	return (o.Kind == cluster.Full || o.Kind == cluster.TooSmall) && o.Resource != snapshot.NumDimensions
+func isShortage(o *placement.Obstacle) bool {
+	return (o.Kind == placement.Full || o.Kind == placement.TooSmall) && o.Resource != snapshot.NumDimensions
 }
 
 // onlyObstacleText describes an obstacle that concerns all nodes.
-func onlyObstacleText(o *cluster.Obstacle, request snapshot.Resources, w wording) message.Text {
+func onlyObstacleText(o *placement.Obstacle, request snapshot.Resources, w wording) message.Text {
 	if !isShortage(o) {
 		return obstacleText(o, w.free)
 	}
 	d, nearest := o.Resource, aside(message.NodeName(o.Nearest))
 	need := w.needs + " " + d.Format(d.Of(request))
 	switch {
-	case o.Kind == cluster.TooSmall:
+	case o.Kind == placement.TooSmall:
 		return message.Format("%s on one node, but the largest node%s has only %s", need, nearest, d.Format(o.Most))
 	case o.Most == 0:
 		return message.Format("%s, but no node has any %s", need, w.free)
@@ -144,23 +144,23 @@ func onlyObstacleText(o *cluster.Obstacle, request snapshot.Resources, w wording
 func aside(name message.Text) message.Text { return message.Format(", %s,", name).Optional() }
 
 // obstacleText describes an obstacle that concerns some of the nodes.
-func obstacleText(o *cluster.Obstacle, free string) message.Text {
+func obstacleText(o *placement.Obstacle, free string) message.Text {
 	nodes, have, are := plan.Count(o.Nodes, "node"), "have", "are"
 	if o.Nodes == 1 {
 		have, are = "has", "is"
 	}
 	switch {
-	case o.Kind == cluster.RejectedByKubelet && o.Nodes == 1:
+	case o.Kind == placement.RejectedByKubelet && o.Nodes == 1:
 		return message.Format("the kubelet of %s recently rejected a similar pod (%s)", message.Node(o.Nearest), o.Text)
-	case o.Kind == cluster.RejectedByKubelet:
+	case o.Kind == placement.RejectedByKubelet:
 		return message.Format("the kubelets of %s recently rejected similar pods (%s)", nodes, o.Text)
-	case o.Kind == cluster.Reserved:
+	case o.Kind == placement.Reserved:
 		return message.Format("the free capacity on %s is reserved for %s", nodes, snapshot.Mention(o.Text))
-	case o.Kind == cluster.Unusable:
+	case o.Kind == placement.Unusable:
 		return message.Format("%s cannot be used now (%s)", nodes, ruleText(o))
 	case !isShortage(o):
 		return message.Format("%s %s ruled out (%s)", nodes, are, ruleText(o))
-	case o.Kind == cluster.TooSmall:
+	case o.Kind == placement.TooSmall:
 		return message.Format("%s %s at most %s in all", nodes, have, o.Resource.Format(o.Most))
 	case o.Most == 0:
 		return message.Format("%s %s no %s %s", nodes, have, [...]string{"GPU", "memory", "CPU"}[o.Resource], free)
@@ -169,30 +169,30 @@ func obstacleText(o *cluster.Obstacle, free string) message.Text {
 }
 
 // ruleText describes the rule of an obstacle. If it has none, it returns what another component says.
-func ruleText(o *cluster.Obstacle) string {
+func ruleText(o *placement.Obstacle) string {
 	switch r := &o.Rule; r.Kind {
-	case cluster.OtherInstanceType:
+	case placement.OtherInstanceType:
 		return "its GPU pods must share an instance type"
-	case cluster.OtherZone:
+	case placement.OtherZone:
 		return "its GPU pods must share a zone, and these nodes are outside of " + r.Zone
-	case cluster.Outlasts:
+	case placement.Outlasts:
 		return outlastsText(r.DrainAt)
-	case cluster.TooManyPods:
+	case placement.TooManyPods:
 		return "no more pods are accepted"
-	case cluster.OnlyPartsFree:
+	case placement.OnlyPartsFree:
 		return "the free GPUs are only parts of shared ones"
-	case cluster.OtherComputeMode:
+	case placement.OtherComputeMode:
 		return "pods with another compute mode share the GPUs that have room"
-	case cluster.NoPartFree:
+	case placement.NoPartFree:
 		if r.GPUs == 1 {
 			return "no GPU has " + snapshot.FormatMilli(r.Part) + " of it free"
 		}
 		return fmt.Sprintf("fewer than %d GPUs have %s of each free", r.GPUs, snapshot.FormatMilli(r.Part))
-	case cluster.SubgroupsConflict:
+	case placement.SubgroupsConflict:
 		return "its subgroups do not fit beside each other"
-	case cluster.Draining:
+	case placement.Draining:
 		return "about to be terminated"
-	case cluster.OnlySearch:
+	case placement.OnlySearch:
 		return "excluded"
 	}
 	return o.Text

@@ -6,8 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -47,7 +47,7 @@ func (x *Explainer) missingClaim(pod *corev1.Pod, r *facts.Result) string {
 		}
 		// kube-scheduler's plugins report a missing claim only in these words.
 		notFound := fmt.Sprintf("persistentvolumeclaim %q not found", v.PersistentVolumeClaim.ClaimName)
-		if slices.ContainsFunc(r.Nodes.Obstacles, func(o cluster.Obstacle) bool { return o.Text == notFound }) ||
+		if slices.ContainsFunc(r.Nodes.Obstacles, func(o placement.Obstacle) bool { return o.Text == notFound }) ||
 			r.Unavailable != nil && slices.ContainsFunc(x.refusals(r, nil), func(f scaling.Refusal) bool { return f.Mismatch == notFound }) {
 			return v.PersistentVolumeClaim.ClaimName
 		}

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -26,7 +26,7 @@ func (x *Explainer) othersText(r *facts.Result) message.Text {
 		return message.Text{}
 	}
 	full := &r.Nodes.Obstacles[0]
-	if full.Kind != cluster.Full || full.Resource == snapshot.NumDimensions {
+	if full.Kind != placement.Full || full.Resource == snapshot.NumDimensions {
 		return message.Text{}
 	}
 	if text := x.overdueText(full); !text.IsZero() {
@@ -156,7 +156,7 @@ func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimensi
 }
 
 // overdueText names a pod that is being deleted and still uses what a gang lacks. It is empty if there is none.
-func (x *Explainer) overdueText(full *cluster.Obstacle) message.Text {
+func (x *Explainer) overdueText(full *placement.Obstacle) message.Text {
 	for _, p := range x.Snapshot.Node(full.Nearest).Pods {
 		if p.Overdue == snapshot.NotOverdue || full.Resource.Of(p.Request) == 0 {
 			continue

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"testing"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -25,76 +25,76 @@ func TestNodesText(t *testing.T) {
 		"job":     {Gang: &gang.Info{Gang: &snapshot.Gang{Kind: "Job"}}, Pods: []*snapshot.Pod{pod, pod}},
 		"missing": {Gang: &gang.Info{Gang: train.Gang, Running: []*snapshot.Pod{pod}}, Pods: []*snapshot.Pod{pod, pod}},
 	}
-	full := cluster.Obstacle{Kind: cluster.Full, Nodes: 3, Nearest: "b", Most: 2000}
-	taint := cluster.Obstacle{Kind: cluster.Mismatch, Nodes: 1, Text: "taint a is not tolerated"}
-	noGPUs := cluster.Obstacle{Kind: cluster.WithoutGPUs, Nodes: 40}
+	full := placement.Obstacle{Kind: placement.Full, Nodes: 3, Nearest: "b", Most: 2000}
+	taint := placement.Obstacle{Kind: placement.Mismatch, Nodes: 1, Text: "taint a is not tolerated"}
+	noGPUs := placement.Obstacle{Kind: placement.WithoutGPUs, Nodes: 40}
 	for want, test := range map[string]struct {
 		item      string
 		fit       int
-		obstacles []cluster.Obstacle
+		obstacles []placement.Obstacle
 	}{
 		"there are no nodes": {},
 		"it needs 3 GPUs on one node, but the best node, b, has only 2 GPUs free": {
-			obstacles: []cluster.Obstacle{full},
+			obstacles: []placement.Obstacle{full},
 		},
 		"it needs 3 GPUs, but 3 nodes have at most 2 GPUs free and 1 node is ruled out (taint a is not tolerated)": {
-			obstacles: []cluster.Obstacle{full, taint},
+			obstacles: []placement.Obstacle{full, taint},
 		},
 		"it needs 3 GPUs, but no node has any free": {
-			obstacles: []cluster.Obstacle{{Kind: cluster.Full, Nodes: 2, Nearest: "a"}, noGPUs},
+			obstacles: []placement.Obstacle{{Kind: placement.Full, Nodes: 2, Nearest: "a"}, noGPUs},
 		},
 		"2 nodes are ruled out (no more pods are accepted)": {
-			obstacles: []cluster.Obstacle{
+			obstacles: []placement.Obstacle{
 				{
-					Kind: cluster.Full, Nodes: 2, Resource: snapshot.NumDimensions,
-					Rule: cluster.Rule{Kind: cluster.TooManyPods},
+					Kind: placement.Full, Nodes: 2, Resource: snapshot.NumDimensions,
+					Rule: placement.Rule{Kind: placement.TooManyPods},
 				},
 			},
 		},
 		"it needs 3 GPUs on one node, but the largest node, b, has only 2 GPUs": {
-			obstacles: []cluster.Obstacle{{Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
+			obstacles: []placement.Obstacle{{Kind: placement.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
 		},
 		"it needs 3 GPUs, but 1 node is ruled out (taint a is not tolerated) and 2 nodes have at most 2 GPUs in all": {
-			obstacles: []cluster.Obstacle{taint, {Kind: cluster.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
+			obstacles: []placement.Obstacle{taint, {Kind: placement.TooSmall, Nodes: 2, Nearest: "b", Most: 2000}},
 		},
 		"1 node is ruled out (taint a is not tolerated)": {
-			obstacles: []cluster.Obstacle{taint, noGPUs},
+			obstacles: []placement.Obstacle{taint, noGPUs},
 		},
 		"all nodes are ruled out: taint a is not tolerated": {
-			obstacles: []cluster.Obstacle{taint},
+			obstacles: []placement.Obstacle{taint},
 		},
 		"no node has GPUs": {
-			obstacles: []cluster.Obstacle{noGPUs},
+			obstacles: []placement.Obstacle{noGPUs},
 		},
 		"1 node cannot be used now (not Ready)": {
-			obstacles: []cluster.Obstacle{{Kind: cluster.Unusable, Nodes: 1, Text: "not Ready"}},
+			obstacles: []placement.Obstacle{{Kind: placement.Unusable, Nodes: 1, Text: "not Ready"}},
 		},
 		"the free capacity on 2 nodes is reserved for job/ml/x": {
-			obstacles: []cluster.Obstacle{{Kind: cluster.Reserved, Nodes: 2, Text: "job/ml/x"}},
+			obstacles: []placement.Obstacle{{Kind: placement.Reserved, Nodes: 2, Text: "job/ml/x"}},
 		},
 		"the worker does not fit. No node has GPUs": {
-			item: "worker", obstacles: []cluster.Obstacle{noGPUs},
+			item: "worker", obstacles: []placement.Obstacle{noGPUs},
 		},
 		"0 of 2 workers fit. No node has GPUs": {
-			item: "workers", obstacles: []cluster.Obstacle{noGPUs},
+			item: "workers", obstacles: []placement.Obstacle{noGPUs},
 		},
 		"1 of 2 workers fit. Each needs 3 GPUs on one node, but the best node, b, has only 2 GPUs left": {
-			item: "workers", fit: 1, obstacles: []cluster.Obstacle{full},
+			item: "workers", fit: 1, obstacles: []placement.Obstacle{full},
 		},
 		"0 of 2 pods fit. No node has GPUs": {
-			item: "job", obstacles: []cluster.Obstacle{noGPUs},
+			item: "job", obstacles: []placement.Obstacle{noGPUs},
 		},
 		"0 of 2 missing workers fit. No node has GPUs": {
-			item: "missing", obstacles: []cluster.Obstacle{noGPUs},
+			item: "missing", obstacles: []placement.Obstacle{noGPUs},
 		},
 		"the kubelet of node a recently rejected a similar pod (out of GPUs)": {
-			obstacles: []cluster.Obstacle{
-				{Kind: cluster.RejectedByKubelet, Nodes: 1, Nearest: "a", Text: "out of GPUs"}},
+			obstacles: []placement.Obstacle{
+				{Kind: placement.RejectedByKubelet, Nodes: 1, Nearest: "a", Text: "out of GPUs"}},
 		},
 	} {
 		item := items[cmp.Or(test.item, "pod")]
 		got := New(Decision{}).NodesText(&facts.Result{
-			Fit: test.fit, Item: item, Nodes: &cluster.Diagnosis{Pod: pod, Obstacles: test.obstacles},
+			Fit: test.fit, Item: item, Nodes: &placement.Diagnosis{Pod: pod, Obstacles: test.obstacles},
 		})
 		if got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)

@@ -5,10 +5,10 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -27,11 +27,11 @@ func requirementText(c *snapshot.TopologyConstraint) string {
 }
 
 // shortageText says why no domain has room for some pods.
-func shortageText(s *cluster.DomainShortage) message.Text {
+func shortageText(s *placement.DomainShortage) message.Text {
 	return message.Format("%s, but %s", requirementText(s.Constraint), lackOfRoomText(s))
 }
 
-func lackOfRoomText(s *cluster.DomainShortage) message.Text {
+func lackOfRoomText(s *placement.DomainShortage) message.Text {
 	need, best := plan.Count(s.Need, "pod"), domainName(s.Constraint, s.Best)
 	switch {
 	case s.Best == "":

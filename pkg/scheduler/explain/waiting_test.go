@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -24,16 +24,16 @@ func awaitVolumes(problem string) func(*fixture) {
 }
 
 // findNoNode records that a new pod of the gang fits no node.
-func (f *fixture) findNoNode(obstacle cluster.Obstacle) {
+func (f *fixture) findNoNode(obstacle placement.Obstacle) {
 	item := f.item(1)
 	f.Result = facts.Result{
 		Reason: plan.NoNodeFits, Item: item,
-		Nodes: &cluster.Diagnosis{Pod: item.Pods[0], Obstacles: []cluster.Obstacle{obstacle}},
+		Nodes: &placement.Diagnosis{Pod: item.Pods[0], Obstacles: []placement.Obstacle{obstacle}},
 	}
 }
 
 func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
-	full := cluster.Obstacle{Kind: cluster.Full, Nodes: 1, Nearest: "gpu-1"}
+	full := placement.Obstacle{Kind: placement.Full, Nodes: 1, Nearest: "gpu-1"}
 	const noNode = "NoNodeFits: it needs 1 GPU, but no node has any free. "
 	const untilWorkEnds = "It starts when enough other workloads end. Add nodes, or configure a node group."
 	for _, test := range []struct {
@@ -56,9 +56,9 @@ func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 		},
 		{
 			func(f *fixture) {
-				f.findNoNode(cluster.Obstacle{
-					Kind: cluster.Full, Nodes: 1, Resource: snapshot.NumDimensions,
-					Rule: cluster.Rule{Kind: cluster.NoPartFree, GPUs: 1, Part: 500},
+				f.findNoNode(placement.Obstacle{
+					Kind: placement.Full, Nodes: 1, Resource: snapshot.NumDimensions,
+					Rule: placement.Rule{Kind: placement.NoPartFree, GPUs: 1, Part: 500},
 				})
 			},
 			"NoNodeFits: 1 node is ruled out (no GPU has 0.5 of it free). " + untilWorkEnds,

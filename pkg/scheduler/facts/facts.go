@@ -5,11 +5,11 @@ package facts
 import (
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -33,8 +33,8 @@ type Result struct {
 	// MaxGPUs is set if Item needs more GPUs than the cluster can ever have. It is that maximum, in thousandths.
 	MaxGPUs int64
 
-	Nodes *cluster.Diagnosis // Nodes says why the first pod that could not be placed fits no node.
-	Fit   int                // Fit counts the pods of Item that were placed before that pod.
+	Nodes *placement.Diagnosis // Nodes says why the first pod that could not be placed fits no node.
+	Fit   int                  // Fit counts the pods of Item that were placed before that pod.
 
 	Purchase    *scaling.Purchase    // Purchase is set if this decision buys nodes.
 	Progress    *scaling.Progress    // Progress is set if an earlier decision has bought nodes.
@@ -96,7 +96,7 @@ func (r *Result) WaitsForCapacity() bool {
 	switch r.Reason {
 	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
 		// Waiting does not help if the pods would not even fit the empty nodes.
-		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= cluster.Unusable
+		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= placement.Unusable
 	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
 		return true
 	}

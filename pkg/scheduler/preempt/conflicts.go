@@ -3,7 +3,7 @@ package preempt
 import (
 	"iter"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // maxConflictChecks limits how often the predicates run to find victims for one pod. Each run may look at all pods.
@@ -53,7 +53,7 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 
 // conflictRemains reports whether victims can free the resources that a pod lacks on a node, and the filters refuse the pod even then. A
 // conflict gives no right to these resources.
-func (s *search) conflictRemains(p needyPod, n *cluster.Node) bool {
+func (s *search) conflictRemains(p needyPod, n *placement.Node) bool {
 	if !s.Nodes.DependsOnOthers(p.Pod) {
 		return false
 	}
@@ -73,7 +73,7 @@ func (s *search) allowedInConflict(p needyPod) func(*Victim) bool {
 	}
 }
 
-func (s *search) fitsWithout(p needyPod, n *cluster.Node, victims []*Victim) (bool, error) {
+func (s *search) fitsWithout(p needyPod, n *placement.Node, victims []*Victim) (bool, error) {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
 	for _, v := range victims {
 		for _, victim := range v.Pods {

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -71,7 +71,7 @@ func (f fixture) running(name, queue string, gpus int64, nodes ...*snapshot.Node
 func (f fixture) cluster() preempt.Cluster {
 	j := &journal.Journal{}
 	c := preempt.Cluster{
-		Now: now, Journal: j, Queues: queue.New(f.Queues, j), Nodes: cluster.New(resourcesOnly{}, j),
+		Now: now, Journal: j, Queues: queue.New(f.Queues, j), Nodes: placement.New(resourcesOnly{}, j),
 		Victims: &preempt.Index{Journal: j}, RequeueAt: func(time.Time) {},
 	}
 	for _, g := range f.Gangs {
@@ -97,7 +97,7 @@ func preemptor(queue string, priority int32, gpus ...int64) preempt.Preemptor {
 	g.Groups = []snapshot.Subgroup{{Name: "w", Min: len(gpus)}}
 	info := gang.New(g)
 	return preempt.Preemptor{
-		Gang: info, Pods: info.Missing, Request: info.MissingRequest, Search: cluster.Search{UpTo: cluster.Terminating},
+		Gang: info, Pods: info.Missing, Request: info.MissingRequest, Search: placement.Search{UpTo: placement.Terminating},
 	}
 }
 

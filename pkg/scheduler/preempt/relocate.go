@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -59,9 +59,9 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods > maxRelocated {
 			return false, nil
 		}
-		ok, err := s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating, Accept: (*cluster.Node).RunsAnyway})
+		ok, err := s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: (*placement.Node).RunsAnyway})
 		if !ok && err == nil {
-			ok, err = s.PlaceAgain(v, cluster.Search{UpTo: cluster.Terminating})
+			ok, err = s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating})
 		}
 		if !ok {
 			return false, err
@@ -71,7 +71,7 @@ func (s *search) placeVictims() (ok bool, err error) {
 }
 
 // PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.
-func (c Cluster) PlaceAgain(v *Victim, search cluster.Search) (ok bool, err error) {
+func (c Cluster) PlaceAgain(v *Victim, search placement.Search) (ok bool, err error) {
 	largestFirst := func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) }
 	return c.Nodes.Place(slices.SortedStableFunc(slices.Values(v.Pods), largestFirst), search)
 }

@@ -5,8 +5,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // Two pods are rivals if a required anti-affinity keeps them apart. If it covers a rack or a zone, a rival closes all nodes there, including
@@ -17,7 +17,7 @@ type domain struct{ label, value string }
 
 // yieldClearedDomains yields one option for each domain with rivals of a pod, which evicts all of them. The pod may then still need a new
 // node or further victims. It returns false as soon as yield does.
-func (s *search) yieldClearedDomains(p needyPod, yield func(cluster.Option) bool) bool {
+func (s *search) yieldClearedDomains(p needyPod, yield func(placement.Option) bool) bool {
 	labelsOf := s.Nodes.Rivalry(p.Pod)
 	if labelsOf == nil || s.Relocate || s.clearedFor == p.Pod {
 		return true
@@ -31,7 +31,7 @@ func (s *search) yieldClearedDomains(p needyPod, yield func(cluster.Option) bool
 			s.Journal.Record(func() { s.clearedFor, s.onlyBorrowers = before, onlyBorrowers })
 			return s.evictAll(p, nodesIn[d], func(o *snapshot.Pod) bool { return slices.Contains(labelsOf(o), d.label) }), nil
 		}
-		if !yield(cluster.Option{Apply: evictRivals, MayCostMore: true, IsPartial: true}) {
+		if !yield(placement.Option{Apply: evictRivals, MayCostMore: true, IsPartial: true}) {
 			return false
 		}
 	}

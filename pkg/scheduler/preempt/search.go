@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -18,7 +18,7 @@ type Cluster struct {
 	Now     time.Time
 	Journal *journal.Journal
 	Queues  *queue.Tree
-	Nodes   *cluster.Model
+	Nodes   *placement.Model
 	Victims *Index
 
 	MissingQueues map[string]time.Time // This is the field of the same name in snapshot.Snapshot.
@@ -38,7 +38,7 @@ type Preemptor struct {
 	Gang    *gang.Info
 	Pods    []*snapshot.Pod
 	Request snapshot.Resources
-	Search  cluster.Search // It must allow the capacity of terminating pods. Its suppliers are asked before anything is evicted.
+	Search  placement.Search // It must allow the capacity of terminating pods. Its suppliers are asked before anything is evicted.
 
 	// Relocate is set when enough capacity is free, but in the wrong places. The victims must then fit on other nodes, where capacity
 	// is held for them.
@@ -61,7 +61,7 @@ func (p *Protection) TimesOut() bool {
 	return p != nil && !p.Until.IsZero() && p.MinRuntime == 0 && !p.LosesMore && !p.QueueError
 }
 
-// search finds the victims of one preemptor. It is the cluster.Supplier of the preemptor's placement, which tells it for
+// search finds the victims of one preemptor. It is the placement.Supplier of the preemptor's placement, which tells it for
 // which pod, and in which domains, room is needed.
 type search struct {
 	Cluster
@@ -243,10 +243,10 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 	return best
 }
 
-// Options implements cluster.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
+// Options implements placement.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
 // capacity of several on one node. The last resort is to evict its rivals from a whole domain.
-func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[cluster.Option] {
-	return func(yield func(cluster.Option) bool) {
+func (s *search) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[placement.Option] {
+	return func(yield func(placement.Option) bool) {
 		p := needyPod{pods[0], in}
 		for range s.rounds {
 			if !s.yieldOnOneNode(p, yield) || !s.yieldClearedDomains(p, yield) {
@@ -257,7 +257,7 @@ func (s *search) Options(pods []*snapshot.Pod, in *cluster.Search) iter.Seq[clus
 }
 
 // yieldOnOneNode yields the options that evict from the node which the pod then gets. It returns false as soon as yield does.
-func (s *search) yieldOnOneNode(p needyPod, yield func(cluster.Option) bool) bool {
+func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) bool {
 	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.singleVictims, s.victimSets, s.conflictingVictims} {
 		for victims, err := range find(p) {
 			evict := func() (bool, error) {
@@ -268,7 +268,7 @@ func (s *search) yieldOnOneNode(p needyPod, yield func(cluster.Option) bool) boo
 			}
 			// In the second round, a later option may come from a team that was above its quota before this search began.
 			mayCostMore := !s.onlyBorrowers || len(victims) == 1 && s.hasElasticNeighbors(victims[0])
-			if !yield(cluster.Option{Apply: evict, MayCostMore: mayCostMore}) {
+			if !yield(placement.Option{Apply: evict, MayCostMore: mayCostMore}) {
 				return false
 			}
 		}
@@ -287,11 +287,11 @@ func (s *search) hasElasticNeighbors(v *Victim) bool {
 // needyPod is a pod that needs room within the domains that a placement has chosen.
 type needyPod struct {
 	*snapshot.Pod
-	in *cluster.Search
+	in *placement.Search
 }
 
-// Room implements cluster.Supplier. It counts all pods that the preemptor might evict, judging only by queues and priorities.
-func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
+// Room implements placement.Supplier. It counts all pods that the preemptor might evict, judging only by queues and priorities.
+func (s *search) Room(n *placement.Node) (room snapshot.Resources) {
 	for _, v := range s.Victims.byNode.of[n.Name] {
 		outranks := v.Gang.Queue == s.Gang.Queue && v.Gang.Priority >= s.Gang.Priority && !s.isFreeToTake(v)
 		if !v.Whole || !s.Relocate && outranks {
@@ -306,13 +306,13 @@ func (s *search) Room(n *cluster.Node) (room snapshot.Resources) {
 	return room
 }
 
-// HasRegrets implements cluster.Supplier.
+// HasRegrets implements placement.Supplier.
 func (s *search) HasRegrets() bool { return s.hasRegrets }
 
-// Prospects implements cluster.Supplier. An eviction adds no nodes.
-func (*search) Prospects() []cluster.Prospect { return nil }
+// Prospects implements placement.Supplier. An eviction adds no nodes.
+func (*search) Prospects() []placement.Prospect { return nil }
 
-// Cost implements cluster.Supplier. Sets of victims are compared by the worst kind of victim that they have, and then by
+// Cost implements placement.Supplier. Sets of victims are compared by the worst kind of victim that they have, and then by
 // the work that they lose, so that one large gang does not count for less than a few small ones.
 func (s *search) Cost() []int64 {
 	all, withinQuota, busy, work := cost{queuePriority: math.MinInt}, int64(0), 0, int64(0)
@@ -359,7 +359,7 @@ func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 
 // suffices reports whether a pod has enough capacity on a node when some victims have gone. A node that the search does not accept
 // never suffices. The pod may lack nothing there, and would then contest every resource, and evict for the sake of other pods.
-func (s *search) suffices(p needyPod, n *cluster.Node, victims ...*Victim) bool {
+func (s *search) suffices(p needyPod, n *placement.Node, victims ...*Victim) bool {
 	if n == nil || p.in.Accept != nil && !p.in.Accept(n) || s.Nodes.Excludes(p.Pod, n, p.in) {
 		return false
 	}

@@ -6,9 +6,9 @@ import (
 	"math"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // maxSets limits how many sets of victims are tried for a pod. A few are enough, because predicates seldom refuse a node on which
@@ -111,7 +111,7 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 
 // allowedOn returns a function that reports whether a victim has to give way to a pod on a node. Only what the node lacks is contested, so
 // a queue does not lose its GPUs because it is above its quota of a resource that is plentiful.
-func (s *search) allowedOn(p needyPod, n *cluster.Node) func(*Victim) bool {
+func (s *search) allowedOn(p needyPod, n *placement.Node) func(*Victim) bool {
 	contested, isShort := contestedOn(n, p.RequestOn(n.Node))
 	return func(v *Victim) bool {
 		short := contested
@@ -226,7 +226,7 @@ func overlaps(victims []*Victim, v *Victim) bool {
 }
 
 // contestedOn returns the part of a request that a node is short of. If the node lacks nothing, it returns the whole request.
-func contestedOn(n *cluster.Node, request snapshot.Resources) (short snapshot.Resources, isShort bool) {
+func contestedOn(n *placement.Node, request snapshot.Resources) (short snapshot.Resources, isShort bool) {
 	for d := range snapshot.NumDimensions {
 		if d.Of(request) > d.Of(n.FreeSoon()) {
 			d.Set(&short, d.Of(request))

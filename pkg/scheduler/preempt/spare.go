@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/cluster"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -54,12 +54,12 @@ func (s *search) spareUnneeded() error {
 		if stopsAnyway || !mayRearrange && !v.Request.FitsIn(unused) {
 			continue
 		}
-		ok, err := s.spare(v, func(p *snapshot.Pod, n *cluster.Node) bool {
+		ok, err := s.spare(v, func(p *snapshot.Pod, n *placement.Node) bool {
 			// Only the filters can tell whether a pod that depends on others fits beside the victim.
 			return slices.Contains(v.nodes, n.Name) && (s.conflicts || s.Nodes.DependsOnOthers(p) || n.IsOvercommitted()) || s.isRival(p, v)
 		})
 		if !ok && err == nil && mayRearrange {
-			ok, err = s.spare(v, func(*snapshot.Pod, *cluster.Node) bool { return true })
+			ok, err = s.spare(v, func(*snapshot.Pod, *placement.Node) bool { return true })
 		}
 		if err != nil {
 			return err
@@ -107,7 +107,7 @@ func (s *search) unusedOnVacatedNodes() (unused snapshot.Resources) {
 
 // spare takes back one eviction if the pods of the preemptor that have to move then find other places. Otherwise, it
 // changes nothing.
-func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *cluster.Node) bool) (ok bool, err error) {
+func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *placement.Node) bool) (ok bool, err error) {
 	checkpoint := s.Journal.Checkpoint()
 	if s.Relocate {
 		s.unmark(v)
@@ -132,7 +132,7 @@ func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *cluster.Node) b
 // placeAgain takes some pods off their nodes and places them again. Pods whose node still has enough capacity stay there if they can, so
 // that merely checking a pod against the filters does not change where it runs.
 func (s *search) placeAgain(pods []*snapshot.Pod) (bool, error) {
-	stays := map[*snapshot.Pod]*cluster.Node{}
+	stays := map[*snapshot.Pod]*placement.Node{}
 	for _, p := range pods {
 		if n := s.Nodes.NodeOf(p); !n.IsOvercommitted() {
 			stays[p] = n
@@ -143,7 +143,7 @@ func (s *search) placeAgain(pods []*snapshot.Pod) (bool, error) {
 	}
 	if len(stays) > 0 {
 		search := s.Search
-		search.Admit = func(p *snapshot.Pod, n *cluster.Node) bool { return stays[p] == nil || stays[p] == n }
+		search.Admit = func(p *snapshot.Pod, n *placement.Node) bool { return stays[p] == nil || stays[p] == n }
 		if ok, err := s.Nodes.Place(pods, search); ok || err != nil {
 			return ok, err
 		}

@@ -1,0 +1,55 @@
+package placement
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Reservation is capacity on a node that is kept for a gang. Other work may backfill it, provided that this work ends early enough or
+// can be evicted.
+type Reservation struct {
+	Gang      *gang.Info
+	Start     time.Time          // This is when the gang is expected to start, or zero if that is unknown.
+	LatestEnd time.Time          // Work that ends by then may use the capacity.
+	Spare     snapshot.Resources // This is the part of the node that the gang does not need.
+	Preempts  bool               // The gang can evict lower-priority work of its queue at any time.
+}
+
+// isOpenTo reports whether a pod may use the node despite its reservation.
+func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
+	r, g := n.Reservation, s.Gang
+	switch {
+	case p.RequestOn(n.Node).FitsIn(r.Spare) || g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
+		return true
+	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
+		return false
+	}
+	return g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd) ||
+		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && r.Gang.OutranksInQueue(g.Gang)
+}
+
+// Unreserve ends the reservations of some nodes.
+func (m *Model) Unreserve(nodes ...*Node) {
+	for _, n := range nodes {
+		r := n.Reservation
+		n.Reservation = nil
+		m.Reservations--
+		m.journal.Record(func() {
+			n.Reservation = r
+			m.Reservations++
+		})
+	}
+}
+
+// Reserve keeps capacity of a node for a gang.
+func (m *Model) Reserve(n *Node, r Reservation) {
+	before := n.Reservation
+	n.Reservation = &r
+	m.Reservations++
+	m.journal.Record(func() {
+		n.Reservation = before
+		m.Reservations--
+	})
+}
