@@ -65,7 +65,7 @@ func running(n *snapshot.Node, name string, gpus int64) *snapshot.Pod {
 	return p
 }
 
-func newModel(nodes []*snapshot.Node, upcoming ...cluster.Upcoming) (*placement.Model, *journal.Journal) {
+func newModel(nodes []*snapshot.Node, upcoming ...placement.Upcoming) (*placement.Model, *journal.Journal) {
 	j := &journal.Journal{}
 	m := placement.New(fitter{}, j)
 	m.Update(&snapshot.Snapshot{Now: now, Nodes: nodes}, upcoming)

@@ -24,8 +24,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// placement is a cluster for one decision with the real fit check. Its objects are written in YAML's flow style.
-type placement struct {
+// placementTest is a cluster for one decision with the real fit check. Its objects are written in YAML's flow style.
+type placementTest struct {
 	*testing.T
 	cache   *state.Cache
 	objects []runtime.Object // objects are visible to the fit check.
@@ -34,16 +34,16 @@ type placement struct {
 
 var placementStart = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
-func newPlacement(t *testing.T) *placement {
+func newPlacement(t *testing.T) *placementTest {
 	t.Helper()
-	c := &placement{T: t, now: placementStart}
+	c := &placementTest{T: t, now: placementStart}
 	c.cache = state.New(&v1alpha1.Config{SchedulerNames: []string{"capmgr"}, DefaultQueue: "q"})
 	c.cache.Queues().OnAdd(c.decode(&queuev2.Queue{}, "q",
 		`spec: {resources: {gpu: &all {quota: -1, limit: -1}, cpu: *all, memory: *all}}`), true)
 	return c
 }
 
-func (c *placement) decode(o metav1.Object, name, fields string) any {
+func (c *placementTest) decode(o metav1.Object, name, fields string) any {
 	if err := yaml.UnmarshalStrict([]byte("{"+fields+"}"), o); err != nil {
 		c.Fatalf("%s: %v", name, err)
 	}
@@ -53,14 +53,14 @@ func (c *placement) decode(o metav1.Object, name, fields string) any {
 	return o
 }
 
-func (c *placement) node(name, labels, resources, spec string) {
+func (c *placementTest) node(name, labels, resources, spec string) {
 	c.cache.Nodes().OnAdd(c.decode(&corev1.Node{}, name, fmt.Sprintf(
 		`metadata: {labels: {kubernetes.io/hostname: %s, %s}}, spec: {%s},
 		status: {conditions: [{type: Ready, status: "True"}], allocatable: {cpu: 4, pods: 9, %s}}`,
 		name, labels, spec, resources)), true)
 }
 
-func (c *placement) pod(name, metadata, requests, spec string) {
+func (c *placementTest) pod(name, metadata, requests, spec string) {
 	c.cache.Pods().OnAdd(c.decode(&corev1.Pod{}, name, fmt.Sprintf(
 		`metadata: {namespace: ml, %s},
 		spec: {schedulerName: capmgr, containers: [{name: main, resources: {requests: {%s}}}], %s}`,
@@ -68,7 +68,7 @@ func (c *placement) pod(name, metadata, requests, spec string) {
 }
 
 // device adds a slice with one device of NVIDIA's driver, and the class of its kind.
-func (c *placement) device(name, kind, where string) {
+func (c *placementTest) device(name, kind, where string) {
 	c.cache.DeviceClasses().OnAdd(c.decode(&resourcev1.DeviceClass{}, kind+".nvidia.com", fmt.Sprintf(
 		`spec: {selectors: [{cel: {expression: 'device.attributes["gpu.nvidia.com"].type == %q'}}]}`, kind)), true)
 	c.cache.ResourceSlices().OnAdd(c.decode(&resourcev1.ResourceSlice{}, name, fmt.Sprintf(
@@ -80,13 +80,13 @@ func one(kind string) string {
 	return "deviceClassName: " + kind + ".nvidia.com, allocationMode: ExactCount, count: 1"
 }
 
-func (c *placement) podWithClaim(name, request string) {
+func (c *placementTest) podWithClaim(name, request string) {
 	c.cache.ResourceClaims().OnAdd(c.decode(&resourcev1.ResourceClaim{}, name,
 		`metadata: {namespace: ml}, spec: {devices: {requests: [{name: r, `+request+`}]}}`), true)
 	c.pod(name, "", "", "resourceClaims: [{name: c, resourceClaimName: "+name+"}]")
 }
 
-func (c *placement) allocated(device, pod string, adminAccess bool) {
+func (c *placementTest) allocated(device, pod string, adminAccess bool) {
 	c.cache.ResourceClaims().OnAdd(c.decode(&resourcev1.ResourceClaim{}, "of-"+pod, fmt.Sprintf(
 		`status: {reservedFor: [{resource: pods, uid: %s}], allocation: {devices: {results: [
 		{driver: gpu.nvidia.com, pool: %[2]s, device: %[2]s, adminAccess: %t}]}}}`, pod, device, adminAccess)), true)
@@ -94,7 +94,7 @@ func (c *placement) allocated(device, pod string, adminAccess bool) {
 
 // expect makes a decision, and compares its evictions, its binds with their devices, and the reasons of waiting gangs
 // with want.
-func (c *placement) expect(want string) *plan.Plan {
+func (c *placementTest) expect(want string) *plan.Plan {
 	c.Helper()
 	checker, err := fit.NewStatic(c.objects)
 	if err != nil {
@@ -128,8 +128,8 @@ func (c *placement) expect(want string) *plan.Plan {
 	return p
 }
 
-var deviceCases = map[string]func(*placement){
-	"each partition once": func(c *placement) {
+var deviceCases = map[string]func(*placementTest){
+	"each partition once": func(c *placementTest) {
 		c.device("d1", "mig", "nodeName: a")
 		c.device("d2", "mig", "nodeName: b")
 		for _, name := range []string{"p", "q", "r"} {
@@ -137,26 +137,26 @@ var deviceCases = map[string]func(*placement){
 		}
 		c.expect("p on a with d1, q on b with d2, r NoNodeFits")
 	},
-	"a device of all nodes once": func(c *placement) {
+	"a device of all nodes once": func(c *placementTest) {
 		c.device("d", "nic", "allNodes: true")
 		c.podWithClaim("p", "exactly: {"+one("nic")+"}")
 		c.podWithClaim("q", "exactly: {"+one("nic")+"}")
 		c.expect("p on a with d, q NoNodeFits")
 	},
-	"admin access takes no device": func(c *placement) {
+	"admin access takes no device": func(c *placementTest) {
 		c.device("d", "gpu", "nodeName: a")
 		c.pod("monitor", "", "", "nodeName: a")
 		c.allocated("d", "monitor", true)
 		c.podWithClaim("p", "exactly: {"+one("gpu")+"}")
 		c.expect("p on a with d")
 	},
-	"a device that is about to be released is held": func(c *placement) {
+	"a device that is about to be released is held": func(c *placementTest) {
 		c.device("d", "gpu", "nodeName: a")
 		c.allocated("d", "finished", false)
 		c.podWithClaim("p", "exactly: {"+one("gpu")+"}")
 		c.expect("p WaitingForPreemption")
 	},
-	"a missing claim holds capacity for a short time": func(c *placement) {
+	"a missing claim holds capacity for a short time": func(c *placementTest) {
 		c.device("d", "gpu", "nodeName: a")
 		c.cache.ResourceClaimTemplates().OnAdd(c.decode(&resourcev1.ResourceClaimTemplate{}, "t",
 			`metadata: {namespace: ml}, spec: {spec: {devices: {requests: [{name: r, exactly: {`+one("gpu")+`}}]}}}`),
@@ -167,7 +167,7 @@ var deviceCases = map[string]func(*placement){
 		c.now = c.now.Add(time.Minute)
 		c.expect("q on a with d, p GangIncomplete")
 	},
-	"taint rule": func(c *placement) {
+	"taint rule": func(c *placementTest) {
 		c.device("d1", "gpu", "nodeName: a")
 		c.device("d2", "gpu", "nodeName: b")
 		c.cache.DeviceTaintRules().OnAdd(c.decode(&resourcev1.DeviceTaintRule{}, "repair",
@@ -175,7 +175,7 @@ var deviceCases = map[string]func(*placement){
 		c.podWithClaim("p", "exactly: {"+one("gpu")+"}")
 		c.expect("p on b with d2")
 	},
-	"the implicit resource counts as a GPU": func(c *placement) {
+	"the implicit resource counts as a GPU": func(c *placementTest) {
 		c.device("d", "gpu", "nodeName: b")
 		c.pod("p", "", "deviceclass.resource.kubernetes.io/gpu.nvidia.com: 1", "")
 		c.expect("p on b with d")
@@ -184,7 +184,7 @@ var deviceCases = map[string]func(*placement){
 			c.Errorf("the pod counts as %d thousandths of a GPU", got)
 		}
 	},
-	"claimed GPUs count for the queue": func(c *placement) {
+	"claimed GPUs count for the queue": func(c *placementTest) {
 		c.device("d", "gpu", "nodeName: b")
 		c.podWithClaim("p", "exactly: {"+one("gpu")+"}")
 		c.podWithClaim("q", "exactly: {"+one("gpu")+"}")
@@ -195,13 +195,13 @@ var deviceCases = map[string]func(*placement){
 			c.Errorf("got %+v", got)
 		}
 	},
-	"first available": func(c *placement) {
+	"first available": func(c *placementTest) {
 		c.device("d1", "slow", "nodeName: a")
 		c.device("d2", "fast", "nodeName: b")
 		c.podWithClaim("p", "firstAvailable: [{name: a, "+one("fast")+"}, {name: b, "+one("slow")+"}]")
 		c.expect("p on b with d2")
 	},
-	"nodes without whole GPUs": func(c *placement) {
+	"nodes without whole GPUs": func(c *placementTest) {
 		c.node("mig", "nvidia.com/gpu.product: A100", "nvidia.com/mig-1g.10gb: 7", "")
 		c.node("sliced", "nvidia.com/gpu.product: A100", "nvidia.com/gpu.shared: 4", "")
 		c.pod("p", "", "nvidia.com/mig-1g.10gb: 1", "")
@@ -218,25 +218,25 @@ const (
 		{weight: 1, podAffinityTerm: {` + webInZones + `}}]}}`
 )
 
-var nodeCases = map[string]func(*placement){
-	"preferred anti-affinity": func(c *placement) {
+var nodeCases = map[string]func(*placementTest){
+	"preferred anti-affinity": func(c *placementTest) {
 		c.pod("p", web, "cpu: 1", "")
 		c.pod("q", "", "cpu: 1", avoidsWeb)
 		c.pod("r", "", "cpu: 1", "")
 		c.expect("p on a, q on b, r on a")
 	},
-	"ScheduleAnyway": func(c *placement) {
+	"ScheduleAnyway": func(c *placementTest) {
 		c.pod("p", web, "cpu: 1", "nodeName: a")
 		c.pod("q", web, "cpu: 1",
 			"topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: ScheduleAnyway, "+webInZones+"}]")
 		c.expect("q on b")
 	},
-	"PreferNoSchedule": func(c *placement) {
+	"PreferNoSchedule": func(c *placementTest) {
 		c.node("a", "", "", "taints: [{key: old, effect: PreferNoSchedule}]")
 		c.pod("p", "", "cpu: 1", "")
 		c.expect("p on b")
 	},
-	"replicas are spread": func(c *placement) {
+	"replicas are spread": func(c *placementTest) {
 		set := &appsv1.ReplicaSet{}
 		c.cache.Owners(state.ReplicaSet).OnAdd(c.decode(set, "web",
 			"metadata: {namespace: ml}, spec: {selector: {matchLabels: {app: web}}}"), true)
@@ -247,7 +247,7 @@ var nodeCases = map[string]func(*placement){
 		c.pod("q", owned, "cpu: 1", "")
 		c.expect("p on a, q on b")
 	},
-	"packing GPUs comes before preferences": func(c *placement) {
+	"packing GPUs comes before preferences": func(c *placementTest) {
 		for _, name := range []string{"a", "a2", "b", "b2"} {
 			c.node(name, "topology.kubernetes.io/zone: "+name[:1], "nvidia.com/gpu: 2", "")
 		}
@@ -256,7 +256,7 @@ var nodeCases = map[string]func(*placement){
 		}
 		c.expect("p on a, q on a, r on b")
 	},
-	"preemption for topology spread": func(c *placement) {
+	"preemption for topology spread": func(c *placementTest) {
 		c.node("b", "topology.kubernetes.io/zone: b", "", "taints: [{key: other, effect: NoSchedule}]")
 		c.pod("v1", web, "", "nodeName: a")
 		c.pod("v2", web, "", "nodeName: a")
@@ -265,7 +265,7 @@ var nodeCases = map[string]func(*placement){
 			topologySpreadConstraints: [{maxSkew: 1, whenUnsatisfiable: DoNotSchedule, `+webInZones+"}]")
 		c.expect("evict v1, evict v2, p WaitingForPreemption")
 	},
-	"a preemptor is nominated, and its victim needs no requests": func(c *placement) {
+	"a preemptor is nominated, and its victim needs no requests": func(c *placementTest) {
 		c.node("a", "", "", "unschedulable: true")
 		c.pod("v", web, "", "nodeName: b")
 		c.pod("p", "", "", `priorityClassName: build, affinity: {podAntiAffinity: {
@@ -274,7 +274,7 @@ var nodeCases = map[string]func(*placement){
 			c.Errorf("got the nominations %v", got)
 		}
 	},
-	"the node with the most storage": func(c *placement) {
+	"the node with the most storage": func(c *placementTest) {
 		class, claim := &storagev1.StorageClass{}, &corev1.PersistentVolumeClaim{}
 		c.decode(class, "local", "volumeBindingMode: WaitForFirstConsumer")
 		c.decode(claim, "c", `metadata: {namespace: ml},
@@ -290,7 +290,7 @@ var nodeCases = map[string]func(*placement){
 		c.pod("p", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
 		c.expect("p on b")
 	},
-	"a pod waits for its ConfigMap, and equal pods do not": func(c *placement) {
+	"a pod waits for its ConfigMap, and equal pods do not": func(c *placementTest) {
 		configMaps, settings := c.cache.ConfigMaps(), &metav1.PartialObjectMetadata{}
 		c.decode(settings, "settings", "metadata: {namespace: ml}")
 		for name, optional := range map[string]bool{"p": false, "q": true} {
@@ -309,7 +309,7 @@ var nodeCases = map[string]func(*placement){
 		configMaps.OnDelete(settings)
 		c.expect("q on a, p NoNodeFits")
 	},
-	"task priority": func(c *placement) {
+	"task priority": func(c *placementTest) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
 			"metadata: {namespace: ml}, spec: {schedulingPolicy: {gang: {minCount: 1}}}"), true)
 		c.pod("p", "", "cpu: 4", inGroup)
@@ -321,7 +321,7 @@ var nodeCases = map[string]func(*placement){
 		c.pod("urgent", "", "cpu: 4", "priorityClassName: build")
 		c.expect("evict q, urgent WaitingForPreemption")
 	},
-	"a basic PodGroup that is disrupted as a whole": func(c *placement) {
+	"a basic PodGroup that is disrupted as a whole": func(c *placementTest) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
 			"metadata: {namespace: ml}, spec: {schedulingPolicy: {basic: {}}, disruptionMode: {all: {}}}"), true)
 		c.pod("p", "", "cpu: 4", "nodeName: a, "+inGroup)
@@ -329,7 +329,7 @@ var nodeCases = map[string]func(*placement){
 		c.pod("urgent", "", "cpu: 4", "priorityClassName: build")
 		c.expect("evict p, evict q, urgent WaitingForPreemption")
 	},
-	"a ReadWriteOncePod claim once": func(c *placement) {
+	"a ReadWriteOncePod claim once": func(c *placementTest) {
 		volume, claim := &corev1.PersistentVolume{}, &corev1.PersistentVolumeClaim{}
 		c.decode(volume, "v", "")
 		c.decode(claim, "c", `metadata: {namespace: ml, annotations: {pv.kubernetes.io/bind-completed: "yes"}},
@@ -339,7 +339,7 @@ var nodeCases = map[string]func(*placement){
 		c.pod("q", "", "", "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]")
 		c.expect("p on a, q NoNodeFits")
 	},
-	"preferences do not keep a gang from starting": func(c *placement) {
+	"preferences do not keep a gang from starting": func(c *placementTest) {
 		c.cache.PodGroups().OnAdd(c.decode(&schedulingv1beta1.PodGroup{}, "g",
 			"metadata: {namespace: ml}, spec: {schedulingPolicy: {gang: {minCount: 2}}}"), true)
 		c.pod("web", web, "cpu: 1", "nodeName: a")
@@ -347,13 +347,13 @@ var nodeCases = map[string]func(*placement){
 		c.pod("q", "", "cpu: 2", inGroup+", nodeSelector: {kubernetes.io/hostname: b}")
 		c.expect("p on a, q on b")
 	},
-	"nominated pods of other schedulers keep their place": func(c *placement) {
+	"nominated pods of other schedulers keep their place": func(c *placementTest) {
 		c.cache.Pods().OnAdd(c.decode(&corev1.Pod{}, "other",
 			"spec: {containers: [{resources: {requests: {cpu: 4}}}]}, status: {nominatedNodeName: a}"), true)
 		c.pod("p", "", "cpu: 1", "")
 		c.expect("p on b")
 	},
-	"a pod that shrinks keeps its pod-level resources": func(c *placement) {
+	"a pod that shrinks keeps its pod-level resources": func(c *placementTest) {
 		c.cache.Pods().OnAdd(c.decode(&corev1.Pod{}, "other", `spec: {nodeName: a, resources: {requests: {cpu: 1}}},
 			status: {resources: {requests: {cpu: 4}}, allocatedResources: {cpu: 4}}`), true)
 		c.pod("p", "", "cpu: 1", "")
@@ -363,7 +363,7 @@ var nodeCases = map[string]func(*placement){
 
 // TestPlacement starts each case with the nodes a and b, in zones of the same names.
 func TestPlacement(t *testing.T) {
-	for _, cases := range []map[string]func(*placement){deviceCases, nodeCases} {
+	for _, cases := range []map[string]func(*placementTest){deviceCases, nodeCases} {
 		for name, test := range cases {
 			t.Run(name, func(t *testing.T) {
 				c := newPlacement(t)
