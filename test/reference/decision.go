@@ -146,7 +146,7 @@ func (d *decision) checkNecessary(e eviction) {
 		}
 	}
 	if p, ok := d.place(q); ok {
-		d.violated(LeastHarm, "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
+		d.violated(d.blame(LeastHarm, e.beneficiary, q), "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
 	}
 }
 
@@ -187,7 +187,7 @@ func (d *decision) checkCouldStay(g *gang) {
 		}
 	}
 	if p, ok := d.place(q); ok {
-		d.violated(LeastHarm, "a gang is restarted although it could stay", "%s: %s", g, p)
+		d.violated(d.blame(LeastHarm, g, q), "a gang is restarted although it could stay", "%s: %s", g, p)
 	}
 }
 
@@ -246,7 +246,7 @@ func (d *decision) checkQuotaOfVictim(e eviction) {
 		return isBorrower(g) && !d.mayBeProtected(g)
 	})
 	if w, ok := d.withEvictions(q, sets[1:]); ok {
-		d.violated(LeastHarm, "a team within its quota is evicted", "%s could stay: %s", podNames(e.pods), w)
+		d.violated(d.blame(LeastHarm, e.beneficiary, q), "a team within its quota is evicted", "%s could stay: %s", podNames(e.pods), w)
 	}
 }
 
@@ -321,7 +321,7 @@ func (d *decision) checkPurchases() {
 			return allows(p, n) && (p.role.gang != g || !mayCostMore && !d.isKeptForAnother(n, g))
 		}
 		if p, ok := d.place(q); ok && len(g.wanted()) > 0 {
-			d.violated(NoWaste, "nodes are bought although the gang fits", "%s: %s", g, p)
+			d.violated(d.blame(NoWaste, g, q), "nodes are bought although the gang fits", "%s: %s", g, p)
 		}
 		if slices.ContainsFunc(d.world.Decided().NodeGroups, hasJustRefused(d.world.Now)) {
 			continue // The gang may count on the purchases of others, which are postponed until its own has shown that the cloud delivers.
@@ -397,7 +397,7 @@ func (d *decision) checkBinds() {
 			return n != a.node && !n.booting && !n.isBilled() && isAsGood && !d.hasRefusedBind(n) && !d.awaitsBind(n, p.role.gang)
 		}
 		if p, ok := d.place(q); ok {
-			d.violated(NoWaste, "a billed node is used before capacity that is paid for",
+			d.violated(d.blame(NoWaste, a.pod.role.gang, q), "a billed node is used before capacity that is paid for",
 				"%s could stay empty: %s", a.node.name(), p)
 		}
 	}

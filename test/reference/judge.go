@@ -73,6 +73,8 @@ type Judge struct {
 
 	// Violations has everything that was found so far.
 	Violations []Violation
+	// Waste has the findings that are only counted: waste across gangs, and chains of evictions.
+	Waste []Violation
 	// Compared counts the plans that were compared with a decision without shortcuts. NotCompared counts the plans for which that was
 	// impossible, because a search ran out of budget.
 	Compared, NotCompared int
@@ -83,6 +85,8 @@ type Judge struct {
 	classes map[string]int
 	// prepared has the gangs for which nodes were bought or other pods were evicted.
 	prepared map[string]bool
+	// displaced has the gangs that have lost pods to another gang, and have had none bound since.
+	displaced map[string]bool
 	// situations counts the plans by their reasons and the kinds of their steps.
 	situations map[string]uint
 	// matches has the phrases in each status text that has occurred.
@@ -92,8 +96,12 @@ type Judge struct {
 // violated records a violation, unless the same one is known already.
 func (j *Judge) violated(p Property, rule, format string, args ...any) {
 	v := Violation{p, rule, fmt.Sprintf(format, args...), j.World.Now}
-	if !slices.ContainsFunc(j.Violations, func(old Violation) bool { return old.Rule == v.Rule && old.Evidence == v.Evidence }) {
-		j.Violations = append(j.Violations, v)
+	list := &j.Violations
+	if p == WasteAcrossGangs || p == EvictionChain {
+		list = &j.Waste
+	}
+	if !slices.ContainsFunc(*list, func(old Violation) bool { return old.Rule == v.Rule && old.Evidence == v.Evidence }) {
+		*list = append(*list, v)
 	}
 }
 
@@ -192,6 +200,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	d.checkReclaims()
 	d.checkBudgets(func(g *gang) bool { return j.prepared[g.String()] })
 	j.notePreparations(d)
+	j.noteChains(d)
 	return nil
 }
 

@@ -31,6 +31,31 @@ const clustersWithAllPhrases = 400
 // compared and notCompared add up the fields of the same names of all judges.
 var compared, notCompared atomic.Int64
 
+// wasteRates counts the clusters that show each kind of waste that is no violation.
+type wasteRates struct {
+	mu       sync.Mutex
+	clusters map[string]int
+}
+
+func (r *wasteRates) add(waste []reference.Violation) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	kinds := map[string]bool{}
+	for _, v := range waste {
+		kinds[string(v.Property)], kinds[v.Name()] = true, true
+	}
+	for kind := range kinds {
+		r.clusters[kind]++
+	}
+}
+
+// report does not use the test's log, which is hidden if the test passes.
+func (r *wasteRates) report(judged int64) {
+	for _, kind := range slices.Sorted(maps.Keys(r.clusters)) {
+		fmt.Printf("%d of %d clusters (%.1f%%): %s\n", r.clusters[kind], judged, 100*float64(r.clusters[kind])/float64(judged), kind)
+	}
+}
+
 // TestGeneratedClusters lets the reference judge generated clusters. It prints a failing cluster as a scenario file,
 // after making it as small as possible.
 func TestGeneratedClusters(t *testing.T) {
@@ -46,7 +71,9 @@ func TestGeneratedClusters(t *testing.T) {
 		return failures[rule] <= *shrinkEach
 	}
 	var judged atomic.Int64
+	rates := wasteRates{clusters: map[string]int{string(reference.WasteAcrossGangs): 0, string(reference.EvictionChain): 0}}
 	t.Cleanup(func() {
+		rates.report(judged.Load())
 		t.Logf("%d plans were compared with a decision without shortcuts, and %d had run out of budget", compared.Load(), notCompared.Load())
 		if judged.Load() >= clustersWithAllPhrases && notCompared.Load()*20 > compared.Load() {
 			t.Error("too many searches in these small clusters run out of budget")
@@ -59,15 +86,16 @@ func TestGeneratedClusters(t *testing.T) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			cluster := generate.Draw(seed)
-			_, found := runJudged(cluster, "")
+			_, found, waste := runJudged(cluster, "")
+			rates.add(waste)
 			judged.Add(1)
 			for _, rule := range slices.Sorted(maps.Keys(found)) {
 				if !isAmongFirst(rule) {
 					t.Errorf("%s\n%s", rule, found[rule])
 					continue
 				}
-				archive, remaining := runJudged(cluster.Shrink(func(smaller *generate.Cluster) bool {
-					_, found := runJudged(smaller, rule)
+				archive, remaining, _ := runJudged(cluster.Shrink(func(smaller *generate.Cluster) bool {
+					_, found, _ := runJudged(smaller, rule)
 					return found[rule] != ""
 				}), rule)
 				t.Errorf("%s\n%s\n\n%s", rule, remaining[rule], txtar.Format(archive))
@@ -78,7 +106,7 @@ func TestGeneratedClusters(t *testing.T) {
 
 // runJudged runs a cluster while the reference judges it. It returns the scenario with its output, and for each broken
 // rule the first evidence. If a rule is given, the run ends as soon as it is broken, and slow checks of other rules are left out.
-func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found map[string]string) {
+func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found map[string]string, waste []reference.Violation) {
 	archive, found = c.Scenario(), map[string]string{}
 	events := slices.Concat([]byte("judge\n"), eventsOf(archive), []byte("judge-to-the-end\n"))
 	archive = withEvents(archive, events)
@@ -89,7 +117,7 @@ func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found 
 	}()
 	s, err := newScenario(archive)
 	if err != nil {
-		return archive, map[string]string{"the cluster is valid": err.Error()}
+		return archive, map[string]string{"the cluster is valid": err.Error()}, nil
 	}
 	s.onlyRule = only
 	output, err := s.runAll(events)
@@ -101,5 +129,5 @@ func runJudged(c *generate.Cluster, only string) (archive *txtar.Archive, found 
 	for _, v := range slices.Backward(s.violations()) {
 		found[v.Name()] = v.String()
 	}
-	return withEvents(archive, output), found
+	return withEvents(archive, output), found, s.judge.Waste
 }
