@@ -106,7 +106,7 @@ func (d *decision) findWay(part *queue.Item) facts.Result {
 	if d.purchases[part.Gang.ID] != nil && part.Unit == nil {
 		return d.holdForPurchase(part)
 	}
-	for _, find := range []strategy{d.evictingFinished(d.awaitTerminating), d.awaitBooting, d.buy, d.evict, d.buyToEvict} {
+	for _, find := range []strategy{d.awaitTerminating, d.evictUnused(placement.Terminating), d.awaitBooting, d.buy, d.evict, d.buyToEvict} {
 		checkpoint := d.journal.Checkpoint()
 		if found := find(part); found.Holds {
 			return found

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -35,7 +36,7 @@ func (d *decision) waysBeforeAutoscaler(item *queue.Item) []strategy {
 	if d.evictsFirst(item.Gang) && !awaitsAutoscalerFirst(item) {
 		evict = d.evict
 	}
-	return []strategy{d.useFree, d.evictingFinished(d.awaitTerminating), evict}
+	return []strategy{d.useFree, d.awaitTerminating, d.evictUnused(placement.Terminating), evict}
 }
 
 // putOff moves the turn of an item behind all others. The other groups of its gang go on in the meantime.

@@ -47,7 +47,7 @@ func (d *decision) regainMinimum(o *facts.Outcome) bool {
 	}
 	item, strategies := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}, []strategy{d.evictOwnElastic}
 	if o.Restartable && d.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil {
-		strategies = append(strategies, d.evictingFinished(d.awaitTerminating), d.evict)
+		strategies = append(strategies, d.awaitTerminating, d.evictUnused(placement.Terminating), d.evict)
 	}
 	result := d.try(item, facts.Result{}, strategies...)
 	if result.Holds {

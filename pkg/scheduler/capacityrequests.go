@@ -203,7 +203,7 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Res
 // getsRoom reports whether an item fits on the existing nodes once other pods have terminated or have been evicted. It changes nothing.
 func (d *decision) getsRoom(item *queue.Item) bool {
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	return d.try(item, facts.Result{}, d.evictingFinished(d.awaitTerminating), d.evict).Holds
+	return d.try(item, facts.Result{}, d.awaitTerminating, d.evictUnused(placement.Terminating), d.evict).Holds
 }
 
 // maxUnluckyPurchases is how many purchases a gang may make before each further one that does not let it start counts as a failure. The
@@ -268,7 +268,7 @@ func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
 		return waits
 	}
 	placeEach()
-	if more := d.evictingFinished(d.buy)(&rest); more.Holds && more.Purchase != nil {
+	if more := d.firstOf(d.evictUnused(placement.Purchased), d.buy)(&rest); more.Holds && more.Purchase != nil {
 		return more
 	}
 	d.journal.Rollback(checkpoint)

@@ -26,14 +26,13 @@ func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
 			return facts.Result{}
 		}
 		before := d.victims.Evicted
-		victims := append(d.preemption.EvictFinished(), d.evictIdle(g)...)
-		victims = append(victims, d.preemption.Vacate(preemptorOf(item, placement.Search{}),
+		victims := d.preemption.Vacate(preemptorOf(item, placement.Search{}),
 			func(n *snapshot.Node) bool {
 				return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && d.market.MayGiveWay(n)
 			},
 			func(v *preempt.Victim) bool {
 				return limit.Queue == "" || slices.Contains(d.queues.Path(v.Gang.Queue), limit.Queue)
-			})...)
+			})
 		if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
 			return facts.Result{}
 		}

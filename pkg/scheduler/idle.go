@@ -12,7 +12,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
 // This file applies the idle policies of the queues. Gang.Idleness judges whether a gang is idle.
@@ -23,35 +22,14 @@ func (d *decision) findReclaimable() {
 		g := d.idle[id]
 		if at := d.idlePolicyOf(g).ReclaimAt(g.Idleness()); !at.IsZero() && d.hasPassed(at) {
 			d.reclaimable = append(d.reclaimable, g)
+			suspendable := d.idlePolicyOf(g).SuspendableAt(g.Idleness())
+			d.preemption.ReleaseIdle(g, !suspendable.IsZero() && d.hasPassed(suspendable))
 		}
 	}
 }
 
 func (d *decision) idlePolicyOf(g *gang.Info) snapshot.IdlePolicy {
 	return d.queues.Of(g.Queue).IdlePolicy
-}
-
-// evictIdle evicts all reclaimable gangs for the beneficiary. The caller takes back the evictions that are not needed.
-func (d *decision) evictIdle(beneficiary *gang.Info) (victims []*preempt.Victim) {
-	for _, g := range d.reclaimable {
-		if g != beneficiary && !d.scheduled[g.ID] {
-			at := d.idlePolicyOf(g).SuspendableAt(g.Idleness())
-			victims = append(victims, d.preemption.EvictIdle(g, !at.IsZero() && d.hasPassed(at))...)
-		}
-	}
-	return victims
-}
-
-// findVictims searches for the work that a preemptor has to stop if it also gets the GPUs of idle gangs. The case in which the idle gangs
-// alone are enough is left to evictingFinished.
-func (d *decision) findVictims(p preempt.Preemptor) ([]*preempt.Victim, *preempt.Protection, error) {
-	if len(d.reclaimable) == 0 || p.Request.MilliGPU == 0 {
-		return d.preemption.Evict(p)
-	}
-	checkpoint := d.journal.Checkpoint()
-	idle := d.evictIdle(p.Gang)
-	d.journal.Rollback(checkpoint)
-	return d.preemption.EvictBeside(p, idle)
 }
 
 // suspensionOfIdle returns the step that suspends an idle gang for another gang. The pods are not evicted, so that the executor can still

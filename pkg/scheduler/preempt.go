@@ -32,7 +32,7 @@ func (d *decision) mayStopWork(item *queue.Item) bool {
 // mayEvict reports whether anything at all may be evicted for an item now.
 func (d *decision) mayEvict(item *queue.Item) bool {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 && len(d.reclaimable) == 0 || !g.MayPreempt || d.outOfBudget() {
+	if len(d.victims.ByGang) == 0 || !g.MayPreempt || d.outOfBudget() {
 		return false
 	}
 	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
@@ -54,12 +54,12 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 		return facts.Result{}
 	}
 	before, p := d.victims.Evicted, preemptorOf(item, placement.Search{UpTo: placement.Terminating})
-	p.Relocate = true
+	p.Victims = preempt.Movable
 	victims, _, err := d.preemption.Evict(p)
 	var protected *preempt.Protection
 	if victims == nil && err == nil {
-		p.Relocate = false
-		victims, protected, err = d.findVictims(p)
+		p.Victims = preempt.Permitted
+		victims, protected, err = d.preemption.Evict(p)
 	}
 	switch {
 	case err != nil:
@@ -67,8 +67,65 @@ func (d *decision) evict(item *queue.Item) facts.Result {
 	case victims == nil || d.evictsTooMany(before):
 		return facts.Result{Protected: protected}
 	}
-	d.recordEvictions(item.Gang, item, victims, p.Relocate)
-	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: p.Relocate}
+	d.recordEvictions(item.Gang, item, victims, p.Victims == preempt.Movable)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims, Relocated: p.Victims == preempt.Movable}
+}
+
+// evictUnused returns the strategy that places an item's pods with the help of unused victims, on capacity up to some availability.
+func (d *decision) evictUnused(upTo placement.Availability) strategy {
+	return func(item *queue.Item) facts.Result {
+		if !d.preemption.HasUnused() || !d.mayEvict(item) {
+			return facts.Result{}
+		}
+		g, before, changes := item.Gang, d.victims.Evicted, len(d.nodes.Changes)
+		var victims []*preempt.Victim
+		var err error
+		evict := func(s placement.Search) (bool, error) {
+			p := preemptorOf(item, s)
+			p.Victims = preempt.Unused
+			victims, _, err = d.preemption.Evict(p)
+			return victims != nil, err
+		}
+		if upTo < placement.Purchased {
+			_, err = evict(placement.Search{UpTo: upTo})
+		} else if d.market != nil && !d.failed[g.ID] && (d.purchases[g.ID] == nil || !d.hasUnusedNodeFor(item)) {
+			err = d.purchaseOf(g).AddWith(item.Pods, evict)
+		}
+		switch {
+		case err != nil:
+			return failure(err)
+		case victims == nil || d.evictsTooMany(before) || d.spoilsExchange(g):
+			return facts.Result{}
+		case !d.needsNewNodes(item):
+			d.recordEvictions(g, item, victims, false)
+			return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
+		}
+		found := facts.Result{Reason: plan.WaitingForNodes, Holds: true, ETA: d.readyAt(d.nodes.Changes[changes:])}
+		if upTo == placement.Purchased {
+			found = d.awaitPurchase(item)
+		}
+		if !found.Holds {
+			return found
+		}
+		if slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Idle }) {
+			return d.evictLater(found, victims) // An idle gang loses nothing if the cloud refuses the nodes.
+		}
+		d.recordEvictions(g, nil, victims, false)
+		found.Victims = victims
+		return found
+	}
+}
+
+// firstOf returns the strategy that tries b if a finds no capacity.
+func (d *decision) firstOf(a, b strategy) strategy {
+	return func(item *queue.Item) facts.Result {
+		checkpoint := d.journal.Checkpoint()
+		if found := a(item); found.Holds || found.Err != nil {
+			return found
+		}
+		d.journal.Rollback(checkpoint)
+		return b(item)
+	}
 }
 
 // buyToEvict is for pods that need both new nodes and victims. It only buys. The victims keep working while the nodes
@@ -103,7 +160,7 @@ func (d *decision) buyToEvict(item *queue.Item) facts.Result {
 // awaitToEvict holds the capacity and the quota of pods that have already bought their nodes, and will evict when these are usable.
 // Otherwise, the next gang would count on the same victims, and buy nodes as well.
 func (d *decision) awaitToEvict(item *queue.Item) facts.Result {
-	victims, _, err := d.findVictims(preemptorOf(item, placement.Search{UpTo: placement.Booting}))
+	victims, _, err := d.preemption.Evict(preemptorOf(item, placement.Search{UpTo: placement.Booting}))
 	switch {
 	case err != nil:
 		return failure(err)
@@ -124,7 +181,7 @@ func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item) (victims
 	search := func() {
 		d.journal.Rollback(checkpoint)
 		err = p.AddWith(item.Pods, func(s placement.Search) (ok bool, err error) {
-			victims, _, err = d.findVictims(preemptorOf(item, s))
+			victims, _, err = d.preemption.Evict(preemptorOf(item, s))
 			return victims != nil, err
 		})
 	}

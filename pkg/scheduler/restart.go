@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -61,7 +62,7 @@ func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 		return facts.Result{}
 	}
 	defer delete(d.outcomes, again)
-	strategies := []strategy{d.evictingFinished(d.awaitTerminating)}
+	strategies := []strategy{d.awaitTerminating, d.evictUnused(placement.Terminating)}
 	switch {
 	case !mayBuy:
 		return d.try(item, facts.Result{}, append(strategies, d.evict)...)

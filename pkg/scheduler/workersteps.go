@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -231,9 +232,9 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 // wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
 func (d *decision) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
 	var refusal facts.Result
-	strategies := []strategy{d.useFree, d.awaitAutoscaler, d.evictingFinished(d.awaitBooting), d.buy}
+	strategies := []strategy{d.useFree, d.awaitAutoscaler, d.awaitBooting, d.evictUnused(placement.Booting), d.buy}
 	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
-		refusal, strategies = facts.Result{Reason: reasonOf(limit), Limit: limit}, []strategy{d.evictingFinished(d.awaitFreedLimit)}
+		refusal, strategies = facts.Result{Reason: reasonOf(limit), Limit: limit}, []strategy{d.evictUnused(placement.Terminating), d.evictUnused(placement.Purchased)}
 	}
 	if isWanted {
 		strategies = append(strategies, d.evict)

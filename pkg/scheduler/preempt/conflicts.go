@@ -13,7 +13,7 @@ const maxConflictChecks = 500
 // host port, or a node without certain pods. Only the filters can tell which victims help.
 func (s *search) conflictingVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 	return func(yield func([]*Victim, error) bool) {
-		if s.Relocate {
+		if s.moves() {
 			return
 		}
 		if victims, err := s.cheapestConflicting(p); victims != nil || err != nil {
@@ -26,7 +26,7 @@ func (s *search) conflictingVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 	var best victimSet
 	checks := 0
-	for _, node := range s.Victims.byNode.names {
+	for _, node := range s.byNode().names {
 		n := s.Nodes.ByName[node]
 		if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 			continue
@@ -69,7 +69,8 @@ func (s *search) conflictRemains(p needyPod, n *placement.Node) bool {
 // share of ports and the like, so other queues lose only what they borrow.
 func (s *search) allowedInConflict(p needyPod) func(*Victim) bool {
 	return func(v *Victim) bool {
-		return v.Gang.Queue == s.Gang.Queue && s.hasRight(v, p.Request) || s.mayEvict(v, p.Request)
+		needsNoShare := v.IsUnused() || v.Gang.Queue == s.Gang.Queue
+		return (needsNoShare && s.hasRight(v, p.Request)) || s.mayEvict(v, p.Request)
 	}
 }
 

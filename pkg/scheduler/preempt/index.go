@@ -21,7 +21,8 @@ type Index struct {
 	// priorities has the priority of each gang with victims, by queue and in ascending order.
 	priorities map[string][]int64
 
-	finished []*Victim // These victims have finished and still hold GPUs. They are sorted.
+	unused         victimLists // This is the part of byNode that is unused.
+	unusedWithGPUs int         // This many unused victims have GPUs.
 
 	// Evicted is the number of pods that the decision evicts, and OfGang is that number for each gang.
 	Evicted int
@@ -51,6 +52,20 @@ func (l *victimLists) remove(name string, v *Victim) {
 // Add adds the victims of a gang. Sort must be called before they are searched.
 func (x *Index) Add(g *gang.Info, queuePriority int) {
 	victims := victimsOf(g)
+	for _, v := range victims {
+		v.cost.queuePriority = queuePriority
+	}
+	x.add(g, victims)
+}
+
+// replace exchanges the victims of a gang.
+func (x *Index) replace(g *gang.Info, victims []*Victim) {
+	x.Remove(g)
+	x.add(g, victims)
+	x.Sort()
+}
+
+func (x *Index) add(g *gang.Info, victims []*Victim) {
 	if len(victims) == 0 {
 		return
 	}
@@ -58,13 +73,11 @@ func (x *Index) Add(g *gang.Info, queuePriority int) {
 		x.ByGang = map[snapshot.GangID][]*Victim{}
 		x.byQueue.of = map[string][]*Victim{}
 		x.byNode.of = map[string][]*Victim{}
+		x.unused.of = map[string][]*Victim{}
 		x.priorities = map[string][]int64{}
 	}
 	x.priorities[g.Queue] = slices.Insert(x.priorities[g.Queue], x.afterPriority(victims[0]), victims[0].cost.priority)
 	x.ByGang[g.ID] = victims
-	for _, v := range victims {
-		v.cost.queuePriority = queuePriority
-	}
 	x.added = append(x.added, victims...)
 }
 
@@ -84,13 +97,15 @@ func (x *Index) Sort() {
 	}
 	slices.SortFunc(x.added, compareVictims)
 	for _, v := range x.added {
-		if v.wastesGPUs() {
-			at, _ := slices.BinarySearchFunc(x.finished, v, compareVictims)
-			x.finished = slices.Insert(x.finished, at, v)
+		if v.IsUnused() && v.Request.MilliGPU > 0 {
+			x.unusedWithGPUs++
 		}
 		insert(&x.byQueue, v.Gang.Queue, v)
 		for _, node := range v.nodes {
 			insert(&x.byNode, node, v)
+			if v.IsUnused() {
+				insert(&x.unused, node, v)
+			}
 		}
 	}
 	for l, names := range newNames {
@@ -109,12 +124,15 @@ func (x *Index) Remove(g *gang.Info) {
 		x.Sort()
 	}
 	for _, v := range x.ByGang[g.ID] {
-		if v.wastesGPUs() {
-			x.finished = slices.DeleteFunc(x.finished, func(o *Victim) bool { return o == v })
+		if v.IsUnused() && v.Request.MilliGPU > 0 {
+			x.unusedWithGPUs--
 		}
 		x.byQueue.remove(g.Queue, v)
 		for _, node := range v.nodes {
 			x.byNode.remove(node, v)
+			if v.IsUnused() {
+				x.unused.remove(node, v)
+			}
 		}
 	}
 	if victims := x.ByGang[g.ID]; victims != nil {
@@ -190,6 +208,9 @@ func (x *Index) remaining(v *Victim) *Victim {
 	}
 	rest := newVictim(v.Gang, pods, v.Whole)
 	rest.cost.queuePriority = v.cost.queuePriority
+	if v.Idle {
+		return rest.asIdle()
+	}
 	return rest
 }
 
@@ -244,5 +265,8 @@ func (x *Index) mark(v *Victim, sign int) {
 
 // ExceedsBudget reports whether the API server may refuse to evict a victim's pod, given all evictions of the decision.
 func (x *Index) ExceedsBudget(p *snapshot.Pod) bool {
-	return p.EvictionBlocked || p.DisruptionBudget != "" && x.disruptions[p.Namespace+"/"+p.DisruptionBudget] > p.DisruptionsAllowed
+	if p.EvictionBlocked {
+		return true
+	}
+	return p.DisruptionBudget != "" && x.disruptions[p.Namespace+"/"+p.DisruptionBudget] > p.DisruptionsAllowed
 }

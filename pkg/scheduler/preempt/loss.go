@@ -54,7 +54,7 @@ func (s *search) waitFor(v *Victim) wait {
 	if s.wasPreferred(v) {
 		return wait{seconds: math.Inf(1)}
 	}
-	if q.ReclaimWaitFactor == 0 || !v.Whole || v.cost.busy == 0 || v.Gang.End != nil ||
+	if q.ReclaimWaitFactor == 0 || !v.Whole || v.cost.busy == 0 || v.IsUnused() ||
 		!s.Now.Before(s.reclaimsFrom(v)) || s.isOwed(v) {
 		return wait{}
 	}
@@ -76,7 +76,7 @@ func (s *search) waitFor(v *Victim) wait {
 // wasPreferred reports whether a working gang was started by the time-based fair share while the preemptor was waiting. Shares
 // swing back afterwards, but the preemptor's turn only comes when capacity is free, or after the reclaimTimeout.
 func (s *search) wasPreferred(v *Victim) bool {
-	return s.Queues.WeighsPastUsage() && v.Whole && v.cost.busy > 0 && v.Gang.End == nil &&
+	return s.Queues.WeighsPastUsage() && v.Whole && v.cost.busy > 0 && !v.IsUnused() &&
 		!cmp.Or(v.Started, s.Now).Before(s.Gang.WaitingSince()) && s.Now.Before(s.reclaimsFrom(v)) && !s.isOwed(v)
 }
 
@@ -85,7 +85,7 @@ const resubmissionTime = 12 * time.Hour
 
 // TimeLost returns how much later a victim ends because of its eviction, apart from its wait for capacity.
 func (c Cluster) TimeLost(v *Victim) (most time.Duration) {
-	if v.Gang.End != nil {
+	if v.IsUnused() {
 		return 0
 	}
 	for _, p := range v.Pods {

@@ -57,7 +57,12 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 // VictimsOn returns what has to be moved to empty a node, or nil if something there cannot be moved. Victims must come back
 // after their eviction. A whole gang is moved only if that is cheap, or if it is a single pod that no RayCluster owns.
 func (c Cluster) VictimsOn(n *snapshot.Node, isCheap func(*snapshot.Pod) bool) (victims []*Victim) {
-	all := c.Victims.byNode.of[n.Name]
+	var all []*Victim
+	for _, v := range c.Victims.byNode.of[n.Name] {
+		if v = v.withoutIdlePolicy(); v != nil {
+			all = append(all, v)
+		}
+	}
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
 			continue

@@ -46,7 +46,9 @@ func (c Cluster) comesBack(v *Victim) bool {
 		return false
 	}
 	defer c.Journal.Rollback(c.Journal.Checkpoint())
-	c.Queues.Use(g, v.Request.Times(-1), snapshot.Resources{})
+	if !c.Victims.IsEvicted(v.Pods[0]) {
+		c.Queues.Use(g, v.Request.Times(-1), snapshot.Resources{})
+	}
 	return c.Queues.Exceeded(g, v.Request, queue.Allocated) == nil
 }
 
@@ -72,6 +74,8 @@ func (s *search) placeVictims() (ok bool, err error) {
 
 // PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.
 func (c Cluster) PlaceAgain(v *Victim, search placement.Search) (ok bool, err error) {
-	largestFirst := func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) }
+	largestFirst := func(a, b *snapshot.Pod) int { return compareRequests(b, a) }
 	return c.Nodes.Place(slices.SortedStableFunc(slices.Values(v.Pods), largestFirst), search)
 }
+
+func compareRequests(a, b *snapshot.Pod) int { return a.Request.Compare(b.Request) }

@@ -19,16 +19,16 @@ type domain struct{ label, value string }
 // node or further victims. It returns false as soon as yield does.
 func (s *search) yieldClearedDomains(p needyPod, yield func(placement.Option) bool) bool {
 	labelsOf := s.Nodes.Rivalry(p.Pod)
-	if labelsOf == nil || s.Relocate || s.clearedFor == p.Pod {
+	if labelsOf == nil || s.moves() || s.clearedFor == p.Pod {
 		return true
 	}
 	domains, nodesIn := s.domainsWithRivals(p, labelsOf)
 	for _, d := range domains[:min(len(domains), maxSets)] {
-		onlyBorrowers := s.onlyBorrowers
+		current := s.round
 		evictRivals := func() (bool, error) {
 			before := s.clearedFor
-			s.clearedFor, s.onlyBorrowers = p.Pod, onlyBorrowers
-			s.Journal.Record(func() { s.clearedFor, s.onlyBorrowers = before, onlyBorrowers })
+			s.clearedFor, s.round = p.Pod, current
+			s.Journal.Record(func() { s.clearedFor, s.round = before, current })
 			return s.evictAll(p, nodesIn[d], func(o *snapshot.Pod) bool { return slices.Contains(labelsOf(o), d.label) }), nil
 		}
 		if !yield(placement.Option{Apply: evictRivals, MayCostMore: true, IsPartial: true}) {
@@ -41,7 +41,7 @@ func (s *search) yieldClearedDomains(p needyPod, yield func(placement.Option) bo
 // domainsWithRivals returns the domains that victims close to a pod, starting with the fewest rivals. nodesIn has the node of each rival.
 func (s *search) domainsWithRivals(p needyPod, labelsOf func(*snapshot.Pod) []string) (domains []domain, nodesIn map[domain][]string) {
 	nodesIn = map[domain][]string{}
-	for _, name := range s.Victims.byNode.names {
+	for _, name := range s.index.byNode.names {
 		n := s.Nodes.ByName[name]
 		if s.Nodes.Evaluated++; n == nil || n.Object == nil {
 			continue
@@ -49,7 +49,7 @@ func (s *search) domainsWithRivals(p needyPod, labelsOf func(*snapshot.Pod) []st
 		for _, other := range n.Pods {
 			for _, label := range labelsOf(other) {
 				value, isSet := n.Object.Labels[label]
-				if !isSet || label == corev1.LabelHostname || other.Gang == p.Gang || other.Terminating || s.Victims.IsEvicted(other) {
+				if !isSet || label == corev1.LabelHostname || other.Gang == p.Gang || other.Terminating || s.index.IsEvicted(other) {
 					continue
 				}
 				d := domain{label, value}

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"math"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -38,12 +39,23 @@ type Preemptor struct {
 	Gang    *gang.Info
 	Pods    []*snapshot.Pod
 	Request snapshot.Resources
-	Search  placement.Search // It must allow the capacity of terminating pods. Its suppliers are asked before anything is evicted.
+	Search  placement.Search // It must allow the capacity of terminating pods. Its suppliers are asked before any work is stopped.
 
-	// Relocate is set when enough capacity is free, but in the wrong places. The victims must then fit on other nodes, where capacity
-	// is held for them.
-	Relocate bool
+	Victims Kind
 }
+
+// Kind says which victims a search may choose.
+type Kind int
+
+const (
+	// Permitted stands for all victims that the preemptor may evict. The unused ones go first.
+	Permitted Kind = iota
+	// Unused stands for finished gangs, and for gangs that their idle policy has released.
+	Unused
+	// Movable stands for victims that fit on other nodes, where capacity is then held for them. They help when enough capacity is free,
+	// but in the wrong places.
+	Movable
+)
 
 // Protection says why a preemptor may not evict a victim yet. If none of the fields gives a reason, a PodDisruptionBudget protects the
 // victim.
@@ -61,12 +73,13 @@ func (p *Protection) TimesOut() bool {
 	return p != nil && !p.Until.IsZero() && p.MinRuntime == 0 && !p.LosesMore && !p.QueueError
 }
 
-// search finds the victims of one preemptor. It is the placement.Supplier of the preemptor's placement, which tells it for
+// search finds the victims of one preemptor. It supplies the preemptor's placement, which tells it for
 // which pod, and in which domains, room is needed.
 type search struct {
 	Cluster
 	Preemptor
-	own *queue.Queue // This is the queue of the preemptor.
+	index *Index
+	own   *queue.Queue // This is the queue of the preemptor.
 
 	victims    []*Victim
 	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
@@ -77,15 +90,43 @@ type search struct {
 
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
 
-	// Teams within their quota lose work only if no team above its quota has work whose eviction would help. Each choice of victims is
-	// therefore first made with onlyBorrowers set. If that ruled out a victim, hasSparedSome is set, and the choice is repeated without
-	// the restriction.
-	onlyBorrowers, hasSparedSome bool
-	sets                         map[bool]*nodeSets // The key is onlyBorrowers.
+	mayStopWork   bool // This is what mayStopAnyWork returned when the search began.
+	round         round
+	hasSparedSome bool // The round onlyBorrowers has ruled out a victim.
+	sets          map[round]*nodeSets
 }
 
+// round restricts a choice of victims. Each choice is first made among the unused victims, then among the teams above their quota, and
+// only then among all teams.
+type round int
+
+const (
+	allTeams round = iota
+	onlyBorrowers
+	onlyUnused
+)
+
 func (c Cluster) newSearch(p Preemptor) search {
-	return search{Cluster: c, Preemptor: p, own: c.Queues.ByName[p.Gang.Queue]}
+	return search{Cluster: c, Preemptor: p, index: c.Victims, own: c.Queues.ByName[p.Gang.Queue]}
+}
+
+func (s *search) moves() bool { return s.Preemptor.Victims == Movable }
+
+// byNode returns the victims of each node that the current round has to look at.
+func (s *search) byNode() *victimLists {
+	if s.round == onlyUnused {
+		return &s.index.unused
+	}
+	return &s.index.byNode
+}
+
+// candidates returns the victims of a queue that the current round has to look at.
+func (s *search) candidates(queue string) []*Victim {
+	all := s.index.candidates(queue)
+	if s.round == onlyUnused {
+		return all[:sort.Search(len(all), func(k int) bool { return !all[k].IsUnused() })]
+	}
+	return all
 }
 
 // MaxDisruption limits the GPUs that are evicted to this multiple of the GPUs that the preemptor needs. The limit does not apply if the
@@ -98,26 +139,34 @@ const MaxDisruption = 4
 const RetryPause = 5 * time.Minute
 
 // Evict evicts the smallest sufficient set of pods that the preemptor is allowed to evict, and places the preemptor's pods in the freed
-// capacity. If there is no such set, it changes nothing and returns no victims. protected describes a victim that would also have to
-// give way, but may not be evicted yet.
+// capacity. If there is no such set, or if the pods need no victims, it changes nothing and returns none. protected describes a victim that
+// would also have to give way, but may not be evicted yet.
 func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, err error) {
 	if probe := c.newSearch(p); !probe.mayEvictAny() { // Most searches end here, without an allocation.
 		return nil, nil, nil
 	}
 	s := new(c.newSearch(p))
 	search := p.Search
-	search.Suppliers, search.Finish = append(slices.Clip(search.Suppliers), s), s.finish
-	s.Search.Suppliers = nil
+	s.mayStopWork, s.Search.Suppliers, search.Finish = s.mayStopAnyWork(), nil, s.finish
+	if c.HasUnused() && !s.moves() {
+		search.Suppliers = append([]placement.Supplier{supplier{search: s, ofUnused: true}}, search.Suppliers...)
+	}
+	if s.mayStopWork {
+		search.Suppliers = append(slices.Clip(search.Suppliers), supplier{search: s})
+	}
 	for checkpoint := c.Journal.Checkpoint(); ; s.hasRegrets = false {
-		ok := p.Relocate || s.evictForLimits()
+		ok := s.moves() || s.evictForLimits()
 		forLimits := s.victims
 		if ok {
 			ok, err = c.Nodes.Place(p.Pods, search)
 		}
-		if ok {
+		if ok && len(s.victims) > 0 {
 			return s.victims, s.protected, nil
 		}
 		c.Journal.Rollback(checkpoint)
+		if ok {
+			return nil, nil, nil
+		}
 		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
 		mayRegret := len(forLimits) > 0 && (s.hasRegrets || !forLimits[0].Whole && forLimits[0].Gang.Queue != p.Gang.Queue)
 		if err != nil || !mayRegret || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
@@ -147,9 +196,9 @@ func (s *search) obstacle(p Preemptor) *Protection {
 func (s *search) finish() (ok bool, err error) {
 	rights := s.rights()
 	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 {
-		return false, err
+		return err == nil, err
 	}
-	if ok = (s.rights() == rights || s.keepsRights()) && !s.isDisproportionate(); ok && s.Relocate {
+	if ok = (s.rights() == rights || s.keepsRights()) && !s.isDisproportionate(); ok && s.moves() {
 		ok, err = s.placeVictims()
 	}
 	s.hasRegrets = s.hasRegrets || !ok
@@ -160,14 +209,14 @@ func (s *search) finish() (ok bool, err error) {
 func (s *search) isDisproportionate() bool {
 	evicted, largest := int64(0), (*Victim)(nil)
 	for _, v := range s.victims {
-		if s.Relocate || v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil && !s.hasTimedOut(v) {
+		if s.moves() || v.Gang.Queue != s.Gang.Queue && !v.IsUnused() && !s.hasTimedOut(v) {
 			evicted += v.Request.MilliGPU
 			if largest == nil || v.Request.MilliGPU > largest.Request.MilliGPU {
 				largest = v
 			}
 		}
 	}
-	if _, quota := s.entitled(nil); evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) || quota && !s.Relocate {
+	if _, quota := s.entitled(nil); evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) || quota && !s.moves() {
 		return false
 	}
 	if s.protected == nil {
@@ -195,7 +244,8 @@ func (s *search) evictForLimits() bool {
 // the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
 func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	helps := func(v *Victim) bool {
-		return !exceeded.Quota && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue) &&
+		counts := !exceeded.Quota || v.Gang.NonPreemptible
+		return counts && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue) &&
 			!slices.ContainsFunc(s.passedOver, v.isSame)
 	}
 	for range s.rounds {
@@ -208,34 +258,39 @@ func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	return nil
 }
 
-// rounds yields once with the victims restricted to teams above their quota. It yields a second time, for all teams, if the restriction
-// ruled out a victim.
-func (s *search) rounds(yield func() bool) {
-	if s.onlyBorrowers = true; yield() && s.hasSparedSome {
-		s.onlyBorrowers = false
-		yield()
+// rounds begins each round that may find other victims than the rounds before it.
+func (s *search) rounds(yield func(round) bool) {
+	begin := func(r round) bool {
+		s.round = r
+		return yield(r)
+	}
+	if s.HasUnused() && !s.moves() && !begin(onlyUnused) {
+		return
+	}
+	if s.mayStopWork && begin(onlyBorrowers) && s.hasSparedSome {
+		begin(allTeams)
 	}
 }
 
 // cheapest returns the allowed victim whose eviction loses least, or nil if there is none.
 func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) bool) (best *Victim) {
-	if v := s.Victims.first(); v != nil && accept(v) && s.mayEvict(v, contested) { // This saves checking a victim in each queue.
-		s.Nodes.Evaluated += int64(len(s.Victims.byQueue.names))
+	if v := s.index.first(); v != nil && !v.Idle && accept(v) && s.mayEvict(v, contested) { // This saves checking a victim in each queue.
+		s.Nodes.Evaluated += int64(len(s.index.byQueue.names))
 		return v
 	}
-	for _, q := range s.Victims.byQueue.names {
-		for _, v := range s.Victims.candidates(q) {
+	for _, q := range s.index.byQueue.names {
+		for _, v := range s.candidates(q) {
 			if best != nil && v.cost.compare(best.cost) >= 0 {
 				break
 			}
 			s.Nodes.Evaluated++
-			finished := v.Gang.End != nil
-			v = s.Victims.remaining(v)
+			isUnused := v.IsUnused()
+			v = s.remaining(v)
 			if v != nil && accept(v) && s.mayEvict(v, contested) {
 				best = v
 				break
 			}
-			if !finished && !s.Relocate && q != s.Gang.Queue && !s.mayReclaim(q, s.Request) {
+			if !isUnused && !s.moves() && q != s.Gang.Queue && !s.mayReclaim(q, s.Request) {
 				break
 			}
 		}
@@ -243,12 +298,22 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 	return best
 }
 
+// supplier offers either the unused victims of a search or the others to the placement. That way, nodes are bought after the unused
+// victims have gone, and before any work is stopped.
+type supplier struct {
+	*search
+	ofUnused bool
+}
+
 // Options implements placement.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
 // capacity of several on one node. The last resort is to evict its rivals from a whole domain.
-func (s *search) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[placement.Option] {
+func (s supplier) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[placement.Option] {
 	return func(yield func(placement.Option) bool) {
 		p := needyPod{pods[0], in}
-		for range s.rounds {
+		for r := range s.rounds {
+			if (r == onlyUnused) != s.ofUnused {
+				continue
+			}
 			if !s.yieldOnOneNode(p, yield) || !s.yieldClearedDomains(p, yield) {
 				return
 			}
@@ -266,8 +331,8 @@ func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) b
 				}
 				return err == nil, err
 			}
-			// In the second round, a later option may come from a team that was above its quota before this search began.
-			mayCostMore := !s.onlyBorrowers || len(victims) == 1 && s.hasElasticNeighbors(victims[0])
+			// In the last round, a later option may come from a team that was above its quota before this search began.
+			mayCostMore := s.round == allTeams || (len(victims) == 1 && s.hasCheapNeighbors(victims[0]))
 			if !yield(placement.Option{Apply: evict, MayCostMore: mayCostMore}) {
 				return false
 			}
@@ -276,11 +341,13 @@ func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) b
 	return true
 }
 
-// hasElasticNeighbors reports whether a victim is a whole gang on whose nodes elastic workers run. Several of these workers may make
-// the same room as the gang, and stop nobody.
-func (s *search) hasElasticNeighbors(v *Victim) bool {
-	return v.Whole && v.Gang.End == nil && slices.ContainsFunc(v.nodes, func(node string) bool {
-		return slices.ContainsFunc(s.Victims.byNode.of[node], func(o *Victim) bool { return !o.Whole })
+// hasCheapNeighbors reports whether several elastic workers, or unused victims with smaller ones, may make the same room as a victim.
+func (s *search) hasCheapNeighbors(v *Victim) bool {
+	if v.cost.state == active && s.index.unusedWithGPUs > 0 {
+		return true
+	}
+	return v.Whole && v.cost.state != finished && slices.ContainsFunc(v.nodes, func(node string) bool {
+		return slices.ContainsFunc(s.index.byNode.of[node], func(o *Victim) bool { return !o.Whole })
 	})
 }
 
@@ -291,19 +358,34 @@ type needyPod struct {
 }
 
 // Room implements placement.Supplier. It counts all pods that the preemptor might evict, judging only by queues and priorities.
-func (s *search) Room(n *placement.Node) (room snapshot.Resources) {
-	for _, v := range s.Victims.byNode.of[n.Name] {
-		outranks := v.Gang.Queue == s.Gang.Queue && v.Gang.Priority >= s.Gang.Priority && !s.isFreeToTake(v)
-		if !v.Whole || !s.Relocate && outranks {
+func (s supplier) Room(n *placement.Node) (room snapshot.Resources) {
+	for _, v := range s.index.byNode.of[n.Name] {
+		if !s.counts(v) {
 			continue
 		}
 		for _, p := range n.Pods {
-			if p.Gang == v.Gang.ID && !p.Terminating && !s.Victims.IsEvicted(p) {
+			isPart := p.Gang == v.Gang.ID && (v.Whole || slices.Contains(v.Pods, p))
+			if isPart && !p.Terminating && !s.index.IsEvicted(p) {
 				room = room.Add(p.Request)
 			}
 		}
 	}
 	return room
+}
+
+// counts reports whether Room counts the pods of a victim. Elastic pods count as a part of their gang, unless only they are idle.
+func (s supplier) counts(v *Victim) bool {
+	switch {
+	case s.moves():
+		return v.Whole
+	case v.IsUnused() != s.ofUnused:
+		return false
+	case v.IsUnused():
+		parts := s.index.ByGang[v.Gang.ID]
+		last := parts[len(parts)-1]
+		return v.Whole || !last.Whole || !last.Idle
+	}
+	return v.Whole && (v.Gang.Queue != s.Gang.Queue || v.Gang.Priority < s.Gang.Priority)
 }
 
 // HasRegrets implements placement.Supplier.
@@ -314,11 +396,14 @@ func (*search) Prospects() []placement.Prospect { return nil }
 
 // Cost implements placement.Supplier. Sets of victims are compared by the worst kind of victim that they have, and then by
 // the work that they lose, so that one large gang does not count for less than a few small ones.
-func (s *search) Cost() []int64 {
+func (s supplier) Cost() []int64 {
 	all, withinQuota, busy, work := cost{queuePriority: math.MinInt}, int64(0), 0, int64(0)
 	for _, v := range s.victims {
+		if v.IsUnused() != s.ofUnused {
+			continue
+		}
 		all, busy = all.plus(v.cost), max(busy, v.cost.busy)
-		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && v.Gang.End == nil &&
+		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && !v.IsUnused() &&
 			own.Quota.Exceeded(own.Occupied, v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
 			withinQuota++
 		}
@@ -328,7 +413,7 @@ func (s *search) Cost() []int64 {
 		}
 	}
 	return []int64{
-		withinQuota, int64(all.unfinished), int64(all.highPriority), int64(all.overRestarts),
+		withinQuota, int64(all.state), int64(all.highPriority), int64(all.overRestarts),
 		int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
 		work, int64(all.whole), all.milliCPU, all.priority, int64(all.restarts),
 	}
@@ -339,7 +424,7 @@ func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
 	return func(yield func([]*Victim, error) bool) {
 		// The sets for each node are faster if they already exist, or if the domain is small. A thorough search cannot rely on them
 		// alone, because each node has only one set.
-		if (s.sets[s.onlyBorrowers].areFor(p) || p.Requirement() != nil) && !p.in.IsThorough() {
+		if (s.sets[s.round].areFor(p) || p.Requirement() != nil) && !p.in.IsThorough() {
 			return
 		}
 		for tried := []*Victim(nil); len(tried) < maxSets; {
@@ -376,7 +461,7 @@ func (s *search) suffices(p needyPod, n *placement.Node, victims ...*Victim) boo
 
 // evict plans the eviction of a victim.
 func (s *search) evict(v *Victim) {
-	s.Victims.mark(v, 1)
+	s.index.mark(v, 1)
 	for _, p := range v.Pods {
 		s.Nodes.Evict(p, 1)
 	}
@@ -397,7 +482,7 @@ func (s *search) charge(v *Victim) {
 		s.spent = before.plus(more)
 		s.Journal.Record(func() { s.spent = before })
 	}
-	if !s.Relocate {
+	if !s.moves() {
 		s.Queues.Use(v.Gang, v.Request.Times(-1), v.Request)
 	}
 }

@@ -183,7 +183,7 @@ func TestPlansAreAllowed(t *testing.T) {
 				75, rapid.SliceOfN(rapid.Int64Range(1, 3), 1, 3).Draw(t, "requested")...)
 			victims, _, err := c.Evict(by)
 			if rapid.Bool().Draw(t, "relocate") && victims == nil && err == nil {
-				by.Relocate = true
+				by.Victims = preempt.Movable
 				victims, _, err = c.Evict(by)
 			}
 			if err != nil {

@@ -74,19 +74,19 @@ func (s *search) victimSets(p needyPod) iter.Seq2[[]*Victim, error] {
 // victims have been chosen since then.
 func (s *search) updateSets(p needyPod) *nodeSets {
 	s.Journal.Record(func() { s.sets = nil }) // After a rollback, the sets would describe the wrong state.
-	sets := s.sets[s.onlyBorrowers]
+	sets := s.sets[s.round]
 	if rights := s.rights(); !sets.areFor(p) || sets.rights != rights {
 		sets = &nodeSets{pod: p.Pod, evicted: len(s.victims), rights: rights}
-		for _, node := range s.Victims.byNode.names {
+		for _, node := range s.byNode().names {
 			if set := s.setOn(p, node); set.victims != nil {
 				sets.sorted = append(sets.sorted, set)
 			}
 		}
 		slices.SortFunc(sets.sorted, compareSets)
 		if s.sets == nil {
-			s.sets = map[bool]*nodeSets{}
+			s.sets = map[round]*nodeSets{}
 		}
-		s.sets[s.onlyBorrowers] = sets
+		s.sets[s.round] = sets
 	}
 	var changed []string
 	for _, v := range s.victims[sets.evicted:] {
@@ -129,12 +129,12 @@ func (s *search) allowedOn(p needyPod, n *placement.Node) func(*Victim) bool {
 // gangs instead.
 func (s *search) smallestSet(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) victimSet {
 	set := s.firstSufficient(node, allowed, enough)
-	if set.victims != nil || !slices.ContainsFunc(s.Victims.byNode.of[node], func(v *Victim) bool { return !v.Whole }) {
+	if set.victims != nil || !slices.ContainsFunc(s.byNode().of[node], func(v *Victim) bool { return !v.Whole }) {
 		return set
 	}
 	mayStop := map[*gang.Info]bool{}
-	for _, v := range s.Victims.byNode.of[node] {
-		if rest := s.Victims.remaining(v); v.Whole && rest != nil && allowed(rest) {
+	for _, v := range s.byNode().of[node] {
+		if rest := s.remaining(v); v.Whole && rest != nil && allowed(rest) {
 			mayStop[v.Gang] = true
 		}
 	}
@@ -159,9 +159,9 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
 	set = victimSet{node: node, cost: cost{queuePriority: math.MinInt}}
 	var chosen []*Victim
-	for _, v := range s.Victims.byNode.of[node] {
+	for _, v := range s.byNode().of[node] {
 		s.Nodes.Evaluated++
-		v = s.Victims.remaining(v)
+		v = s.remaining(v)
 		if v == nil || overlaps(chosen, v) {
 			continue
 		}
@@ -170,7 +170,7 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 			continue
 		}
 		with := append(slices.Clip(chosen), v)
-		if s.Victims.blocked(s.guardedPods(with)) {
+		if s.index.blocked(s.guardedPods(with)) {
 			continue
 		}
 		if enough(with) {

@@ -109,7 +109,7 @@ func (s *search) unusedOnVacatedNodes() (unused snapshot.Resources) {
 // changes nothing.
 func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *placement.Node) bool) (ok bool, err error) {
 	checkpoint := s.Journal.Checkpoint()
-	if s.Relocate {
+	if s.moves() {
 		s.unmark(v)
 	} else {
 		s.Spare(v)

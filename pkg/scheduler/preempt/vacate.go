@@ -7,17 +7,28 @@ import (
 )
 
 // Vacate evicts all work from as many nodes as the preemptor may empty, so that other nodes can be bought in their place. It considers the
-// nodes and victims that the filters accept. The victims that lose least come first, and the caller takes back the ones that it does not
-// need.
+// nodes and victims that the filters accept, and all unused victims, whose places the preemptor may need besides. The victims that lose
+// least come first, and the caller takes back the ones that it does not need.
 //
 // Exchanging nodes changes every queue's fair share. Work of other queues therefore gives way only to a preemptor within its quota, and
 // only if its own queue is above its GPU quota. Otherwise, two queues could keep exchanging each other's nodes.
 func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts func(*Victim) bool) []*Victim {
-	if probe := c.newSearch(p); !probe.mayEvictAny() { // As in Evict, this saves an allocation.
+	if probe := c.newSearch(p); !probe.mayStopAnyWork() && !c.HasUnused() { // As in Evict, this saves an allocation.
 		return nil
 	}
 	s := c.newSearch(p)
-	s.onlyBorrowers = true
+	s.round = onlyUnused
+	for _, q := range s.index.byQueue.names {
+		for _, v := range s.candidates(q) {
+			if v = s.remaining(v); v != nil && !s.index.blocked(v.Pods) && s.hasRight(v, p.Request) {
+				s.evict(v)
+			}
+		}
+	}
+	if !s.mayStopAnyWork() {
+		return s.victims
+	}
+	s.round = onlyBorrowers
 	_, withinQuota := s.entitled(nil)
 	allowed := func(v *Victim) bool {
 		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, snapshot.Resources{MilliGPU: p.Request.MilliGPU})
@@ -43,7 +54,7 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 func (s *search) rids(node string, isUnwanted func(*snapshot.Pod) bool) func([]*Victim) bool {
 	return func(victims []*Victim) bool {
 		return !slices.ContainsFunc(s.Nodes.ByName[node].Pods, func(p *snapshot.Pod) bool {
-			return isUnwanted(p) && !p.Terminating && !s.Victims.IsEvicted(p) &&
+			return isUnwanted(p) && !p.Terminating && !s.index.IsEvicted(p) &&
 				!slices.ContainsFunc(victims, func(v *Victim) bool { return slices.Contains(v.Pods, p) })
 		})
 	}

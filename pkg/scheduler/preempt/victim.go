@@ -22,6 +22,8 @@ type Victim struct {
 	Started time.Time // This is when the youngest pod started, or zero if the victim has just been bound.
 	nodes   []string
 	cost    cost
+
+	ordinary *Victim // See withoutIdlePolicy.
 }
 
 // victimsOf returns the parts of a gang that may be preempted.
@@ -85,7 +87,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		youngest: math.MinInt64,
 	}
 	if g.End == nil {
-		v.cost.unfinished = 1
+		v.cost.state = active
 	}
 	if whole {
 		v.cost.whole, v.cost.restarts = 1, g.Restarts
@@ -116,10 +118,19 @@ func (v *Victim) RunsOn(node string) bool { return slices.Contains(v.nodes, node
 // isSame reports whether two victims stand for the same pods. Index.remaining makes copies, so pointers do not tell.
 func (v *Victim) isSame(o *Victim) bool { return v.Whole == o.Whole && v.Pods[0] == o.Pods[0] }
 
+// state says whether anybody still needs a victim.
+type state int
+
+const (
+	finished state = iota
+	released       // The idle policy of its queue has released the victim.
+	active
+)
+
 // cost orders victims, and sets of victims, by what their eviction loses. The fields are compared in order, and the first difference
 // decides.
 type cost struct {
-	unfinished    int   // This is 0 if all victims have finished, and 1 otherwise.
+	state         state // This is the highest state among the victims.
 	highPriority  int   // This counts the gangs that stop although they would be non-preemptible if their queue had a quota.
 	overRestarts  int   // This counts the working gangs that would be restarted more than maxRestarts times.
 	whole         int   // This counts the gangs that stop.
@@ -135,7 +146,7 @@ type cost struct {
 }
 
 func (c cost) compare(o cost) int {
-	return cmp.Or(cmp.Compare(c.unfinished, o.unfinished), cmp.Compare(c.highPriority, o.highPriority), cmp.Compare(c.overRestarts, o.overRestarts),
+	return cmp.Or(cmp.Compare(c.state, o.state), cmp.Compare(c.highPriority, o.highPriority), cmp.Compare(c.overRestarts, o.overRestarts),
 		cmp.Compare(c.whole, o.whole), cmp.Compare(c.busy, o.busy),
 		cmp.Compare(c.queuePriority, o.queuePriority), cmp.Compare(c.milliGPU, o.milliGPU),
 		cmp.Compare(c.milliCPU, o.milliCPU), cmp.Compare(c.priority, o.priority), cmp.Compare(c.restarts, o.restarts),
@@ -143,7 +154,7 @@ func (c cost) compare(o cost) int {
 }
 
 func (c cost) plus(o cost) cost {
-	return cost{max(c.unfinished, o.unfinished), c.highPriority + o.highPriority, c.overRestarts + o.overRestarts,
+	return cost{max(c.state, o.state), c.highPriority + o.highPriority, c.overRestarts + o.overRestarts,
 		c.whole + o.whole, c.busy + o.busy,
 		max(c.queuePriority, o.queuePriority), c.milliGPU + o.milliGPU, c.milliCPU + o.milliCPU,
 		c.priority + o.priority, c.restarts + o.restarts, min(c.youngest, o.youngest)}

@@ -1,0 +1,76 @@
+package preempt
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// A victim is unused if its gang has finished, or if the idle policy of its queue has released it. It loses nothing, so it gives way
+// whatever the queues and priorities are.
+
+// IsUnused reports whether the victim has finished, or gives way because it is idle.
+func (v *Victim) IsUnused() bool { return v.Idle || v.Gang.End != nil }
+
+// HasUnused reports whether the decision began with any unused victims.
+func (c Cluster) HasUnused() bool { return len(c.Victims.unused.names) > 0 }
+
+// ReleaseIdle turns an idle gang into unused victims for the rest of the decision, as far as capmgr can stop it without deleting anything.
+// That covers the elastic workers that capmgr resizes, and the whole gang if its owner can and may be suspended. The policy of the queue
+// applies to non-preemptible gangs too. ReleaseIdle must be called before anything is evicted.
+func (c Cluster) ReleaseIdle(g *gang.Info, maySuspend bool) {
+	if len(g.Running) == 0 || (g.End != nil && !g.NonPreemptible) {
+		return
+	}
+	resizes := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !c.Now.Before(g.Ray.FieldConflictUntil)
+	canStop := func(v *Victim) bool {
+		if v.Whole {
+			return maySuspend && g.Ray.Suspendable.UID != ""
+		}
+		return resizes && !slices.ContainsFunc(v.Pods, (*snapshot.Pod).HasDriver)
+	}
+	var victims []*Victim
+	for _, v := range partsOf(g) {
+		v.cost.queuePriority = c.Queues.Of(g.Queue).Priority
+		if canStop(v) {
+			victims = append(victims, v.asIdle())
+		} else if !g.NonPreemptible {
+			victims = append(victims, v)
+		}
+	}
+	before := c.Victims.ByGang[g.ID]
+	c.Victims.replace(g, victims)
+	c.Journal.Record(func() { c.Victims.replace(g, before) })
+}
+
+// asIdle returns a victim with the same pods that gives way because of the idle policy.
+func (v *Victim) asIdle() *Victim {
+	idle := *v
+	idle.Idle, idle.cost.state = true, released
+	if !v.Gang.NonPreemptible {
+		idle.ordinary = v
+	}
+	return &idle
+}
+
+// withoutIdlePolicy returns what the victim would be if its queue had no idle policy. That is nil for a non-preemptible gang.
+func (v *Victim) withoutIdlePolicy() *Victim {
+	if v.Idle {
+		return v.ordinary
+	}
+	return v
+}
+
+// remaining is like Index.remaining, but applies the idle policy only where it holds. The policy releases GPUs for gangs that need GPUs,
+// and it neither moves pods nor overrides a PodDisruptionBudget.
+func (s *search) remaining(v *Victim) *Victim {
+	v = s.index.remaining(v)
+	if v == nil || !v.Idle {
+		return v
+	}
+	if s.moves() || s.Request.MilliGPU == 0 || s.index.blocked(v.Pods) {
+		return v.withoutIdlePolicy()
+	}
+	return v
+}
