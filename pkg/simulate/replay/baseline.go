@@ -15,21 +15,21 @@ import (
 // PodByPod runs the jobs with Cluster Autoscaler and a scheduler that binds pods individually, oldest job first. A job only
 // makes progress once all its pods are running, and its earlier pods hold their GPUs until then.
 func (r *Replay) PodByPod() *Result {
-	b := r.newBaseline(false)
+	b := r.newBaseline(false, AutoscalerIdleTime)
 	return b.runWith(&clusterAutoscaler{baseline: b}, "kube-scheduler + Cluster Autoscaler")
 }
 
 // GangsOnly runs the jobs with Cluster Autoscaler and a scheduler that binds either all pods of a job or none. The scheduler
 // does not know which job a node was bought for, so each new node goes to the first job that fits.
 func (r *Replay) GangsOnly() *Result {
-	b := r.newBaseline(true)
+	b := r.newBaseline(true, AutoscalerIdleTime)
 	return b.runWith(&clusterAutoscaler{baseline: b}, "gang scheduler + Cluster Autoscaler")
 }
 
 // Consolidating runs the jobs with the scheduler of GangsOnly and with Karpenter, which moves jobs that can save a checkpoint in
 // order to empty nodes.
 func (r *Replay) Consolidating() *Result {
-	b := r.newBaseline(true)
+	b := r.newBaseline(true, KarpenterIdleTime)
 	return b.runWith(&karpenter{baseline: b}, "gang scheduler + Karpenter")
 }
 
@@ -61,13 +61,19 @@ type baseline struct {
 // placement is a job together with the node of each of its bound pods.
 type placement struct {
 	*run
+	kind  podKind
 	nodes []*machine
 }
 
-func (r *Replay) newBaseline(gangs bool) *baseline {
+func (r *Replay) newBaseline(gangs bool, defaultIdleTime time.Duration) *baseline {
 	b := &baseline{Replay: r, gangs: gangs, now: traceStart, pools: r.pools()}
-	b.ledger = r.newLedger(&b.events, func(job *run) { b.pending = append(b.pending, &placement{run: job}) })
+	b.ledger = r.newLedger(&b.events, func(job *run) {
+		kind := podKind{job.podSize(), r.Baselines.Spot.capacityTypeOf(job.Job)}
+		b.pending = append(b.pending, &placement{run: job, kind: kind})
+	})
 	for _, p := range b.pools {
+		p.idleTime = r.Baselines.idleTimeOf(p.config, defaultIdleTime)
+		b.patience = max(b.patience, p.idleTime)
 		for _, reservation := range p.Reservations {
 			b.wakeAt(timeline.Latest(b.now, reservation.Start))
 		}
@@ -105,21 +111,21 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 
 // schedule binds pending pods, and starts the jobs whose pods are all bound.
 func (b *baseline) schedule() {
-	// room caches how many pods of each size fit, until the next bind. A long backlog then needs one count per pod size instead
+	// room caches how many pods of each kind fit, until the next bind. A long backlog then needs one count per kind instead
 	// of one per job.
-	room := map[int]int{}
+	room := map[podKind]int{}
 	b.pending = slices.DeleteFunc(b.pending, func(p *placement) bool {
-		size, missing := p.podSize(), p.pods()-len(p.nodes)
-		if _, known := room[size]; !known {
-			room[size] = b.roomFor(size)
+		missing := p.pods() - len(p.nodes)
+		if _, known := room[p.kind]; !known {
+			room[p.kind] = b.roomFor(p.kind)
 		}
-		bound := min(missing, room[size])
+		bound := min(missing, room[p.kind])
 		if bound == 0 && missing > 0 || b.gangs && bound < missing {
 			return false
 		}
 		clear(room)
 		for range bound {
-			b.bind(p, b.choose(size))
+			b.bind(p, b.choose(p.kind))
 		}
 		if bound < missing {
 			return false
@@ -130,19 +136,21 @@ func (b *baseline) schedule() {
 	})
 }
 
-// roomFor returns how many pods of a size fit on the free capacity.
-func (b *baseline) roomFor(size int) (pods int) {
+// roomFor returns how many pods of a kind fit on the free capacity.
+func (b *baseline) roomFor(kind podKind) (pods int) {
 	for _, m := range b.nodes {
-		pods += m.free() / size
+		if free := m.free(); free > 0 && kind.selects(m.pool) {
+			pods += free / kind.size
+		}
 	}
 	return pods
 }
 
 // choose returns the node for a pod. kube-scheduler prefers the emptiest node, and gang schedulers prefer the fullest.
-func (b *baseline) choose(size int) (best *machine) {
+func (b *baseline) choose(kind podKind) (best *machine) {
 	for _, m := range b.nodes {
 		switch {
-		case m.free() < size:
+		case m.free() < kind.size, !kind.selects(m.pool):
 		case best == nil, b.gangs && m.free() < best.free(), !b.gangs && m.free() > best.free():
 			best = m
 		}
@@ -155,6 +163,7 @@ func (b *baseline) bind(p *placement, m *machine) {
 	p.nodes, m.pods = append(p.nodes, m), append(m.pods, p)
 	m.used += p.podSize()
 	m.held += p.podSize()
+	b.pull(p.run, m.ID, b.now)
 	m.lastPodEvent = b.now
 }
 

@@ -55,7 +55,7 @@ func (r *Replay) Surcharge() (inTrace, total float64) {
 		if c.at <= traceEnd {
 			inTrace = total
 		}
-		running.add(c.size, c.pods)
+		running.add(podKind{size: c.size}, c.pods)
 		last = c.at
 	}
 	return inTrace, total
@@ -69,7 +69,7 @@ func hourlySurcharge(pods demand, pools []*pool, cheapest float64) (dollars floa
 		free := g.maxNodes() * g.slots
 		for k, c := range left {
 			if c.size <= g.slots {
-				taken := left[k : k+1].fill(free)
+				taken := left[k:k+1].fill(g, free)
 				free -= taken
 				dollars += float64(taken) * (g.pricePerSlot() - cheapest)
 			}

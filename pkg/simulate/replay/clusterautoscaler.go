@@ -9,7 +9,7 @@ import (
 // scanInterval is the time between two scans of Cluster Autoscaler. It is the default value of --scan-interval.
 const scanInterval = 10 * time.Second
 
-// clusterAutoscaler models Cluster Autoscaler. It removes nodes that have been empty for scaleDownAfterIdle. A scale-up does
+// clusterAutoscaler models Cluster Autoscaler. It removes nodes that have been empty for their idle time. A scale-up does
 // not delay the removal, and running jobs are never moved.
 type clusterAutoscaler struct {
 	*baseline
@@ -27,7 +27,7 @@ func (a *clusterAutoscaler) notice() {
 		a.neededUntil = map[*pool]time.Time{}
 	}
 	for _, g := range a.pools {
-		if a.waitingPods.fits(g.slots) {
+		if a.waitingPods.fits(g) {
 			a.neededUntil[g] = a.now
 		}
 	}
@@ -35,7 +35,7 @@ func (a *clusterAutoscaler) notice() {
 }
 
 func (a *clusterAutoscaler) next() (next time.Time) {
-	if len(a.pending) > 0 && a.changed {
+	if a.mayNeedNodes() && a.changed {
 		next = a.now
 	}
 	for _, m := range a.nodes {
@@ -58,10 +58,10 @@ func (a *clusterAutoscaler) act() {
 // removalOf returns when a node may be terminated, or zero if it has to stay for now.
 func (a *clusterAutoscaler) removalOf(m *machine) time.Time {
 	g := m.pool
-	if !m.ready || m.used > 0 || m.reserved || len(g.Instances) <= int(g.config.MinNodes) || a.waitingPods.fits(g.slots) {
+	if !m.ready || m.used > 0 || m.hasPlaceholder || m.reserved || len(g.Instances) <= int(g.config.MinNodes) || a.waitingPods.fits(g) {
 		return time.Time{}
 	}
-	return timeline.Latest(m.lastPodEvent, a.neededUntil[g]).Add(idleTime(g.config))
+	return timeline.Latest(m.lastPodEvent, a.neededUntil[g]).Add(g.idleTime)
 }
 
 // tickAfter returns when a periodic loop first runs after the given time. It returns zero if that time is zero.

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
@@ -68,10 +70,21 @@ func (r *Replay) groups() map[string]*simulate.Group {
 		g.Serial = firstSerial
 		g.OutOfCapacity = func(zone string, at time.Time) bool { return r.refuses(g.Name, zone, at) }
 		if r.SpotLifetimes[name] > 0 {
-			g.CapacityType = "spot"
+			g.CapacityType = v1alpha1.CapacityTypeSpot
+		}
+		if r.Spot != "" {
+			g.Shape.Labels = labels.Merge(g.Shape.Labels, labels.Set{capacityTypeLabel: capacityTypeOf(g)})
 		}
 	}
 	return groups
+}
+
+// capacityTypeOf returns the capacity type of a node group. Reserved instances count as on-demand.
+func capacityTypeOf(g *simulate.Group) string {
+	if g.CapacityType == v1alpha1.CapacityTypeSpot {
+		return g.CapacityType
+	}
+	return v1alpha1.CapacityTypeOnDemand
 }
 
 // BootTimes returns a function that gives the boot time of an instance. It varies the configured time by up to percent in

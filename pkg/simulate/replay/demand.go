@@ -5,30 +5,49 @@ import (
 	"slices"
 )
 
-// demand counts pods by size, largest first. Filling one node after another from it packs the pods by first-fit decreasing, as
+// demand counts pods by kind, largest first. Filling one node after another from it packs the pods by first-fit decreasing, as
 // both autoscalers do.
 type demand []podCount
 
-type podCount struct{ size, pods int }
+type podCount struct {
+	podKind
+	pods int
+}
 
-// add adds pods of one size, or removes some if the number is negative.
-func (d *demand) add(size, pods int) {
-	k, found := slices.BinarySearchFunc(*d, size, func(c podCount, size int) int { return cmp.Compare(size, c.size) })
+// podKind is equal for pods that fit on the same nodes.
+type podKind struct {
+	size int
+	// capacityType is empty if the pod accepts both Spot and on-demand instances.
+	capacityType string
+}
+
+func (k podKind) selects(g *pool) bool {
+	return k.capacityType == "" || k.capacityType == capacityTypeOf(g.Group)
+}
+
+// add adds pods of one kind, or removes some if the number is negative.
+func (d *demand) add(kind podKind, pods int) {
+	k, found := slices.BinarySearchFunc(*d, kind, func(c podCount, kind podKind) int {
+		return cmp.Or(cmp.Compare(kind.size, c.size), cmp.Compare(kind.capacityType, c.capacityType))
+	})
 	if !found {
-		*d = slices.Insert(*d, k, podCount{size: size})
+		*d = slices.Insert(*d, k, podCount{podKind: kind})
 	}
 	(*d)[k].pods += pods
 }
 
 func (d *demand) addPodsOf(m *machine) {
 	for _, p := range m.pods {
-		d.add(p.podSize(), 1)
+		d.add(p.kind, 1)
 	}
 }
 
-// fill removes the pods that fit into a number of slots, and returns how many slots they take.
-func (d demand) fill(slots int) (taken int) {
+// fill removes the pods that fit into a number of slots in a pool, and returns how many slots they take.
+func (d demand) fill(g *pool, slots int) (taken int) {
 	for k, c := range d {
+		if !c.selects(g) {
+			continue
+		}
 		n := min(c.pods, (slots-taken)/c.size)
 		d[k].pods -= n
 		taken += n * c.size
@@ -36,9 +55,9 @@ func (d demand) fill(slots int) (taken int) {
 	return taken
 }
 
-// fits reports whether at least one of the pods fits into a number of slots.
-func (d demand) fits(slots int) bool {
-	return slices.ContainsFunc(d, func(c podCount) bool { return c.pods > 0 && c.size <= slots })
+// fits reports whether at least one of the pods fits on an empty node of a pool.
+func (d demand) fits(g *pool) bool {
+	return slices.ContainsFunc(d, func(c podCount) bool { return c.pods > 0 && c.size <= g.slots && c.selects(g) })
 }
 
 // slots returns how many slots all the pods need together.

@@ -22,7 +22,7 @@ const (
 	maxBatch = 100
 )
 
-// karpenter models Karpenter with the policy WhenEmptyOrUnderutilized, and with consolidateAfter set to scaleDownAfterIdle.
+// karpenter models Karpenter with the policy WhenEmptyOrUnderutilized, and with consolidateAfter set to the idle time.
 // Jobs that cannot save a checkpoint on eviction are treated as having the annotation karpenter.sh/do-not-disrupt.
 type karpenter struct {
 	*baseline
@@ -45,7 +45,7 @@ type command struct {
 
 func (k *karpenter) notice() {
 	k.terminateIf(func(m *machine) bool { return m.cordoned && m.used == 0 })
-	if len(k.pending) > 0 && k.provisionAt.IsZero() {
+	if k.mayNeedNodes() && k.provisionAt.IsZero() {
 		k.provisionAt = k.now.Add(batchIdleDuration)
 	}
 	if k.proposed == nil {
@@ -103,7 +103,7 @@ func (k *karpenter) execute(c *command) {
 }
 
 // consolidatableAt returns when consolidateAfter ends for a node. Until then, consolidation neither removes the node nor moves pods to it.
-func (m *machine) consolidatableAt() time.Time { return m.lastPodEvent.Add(idleTime(m.pool.config)) }
+func (m *machine) consolidatableAt() time.Time { return m.lastPodEvent.Add(m.pool.idleTime) }
 
 // survey is the state of the cluster as one search for a command sees it.
 type survey struct {
@@ -137,7 +137,7 @@ func (k *karpenter) survey() *survey {
 			s.targets = append(s.targets, m)
 		}
 		isPinned := slices.ContainsFunc(m.pods, func(p *placement) bool { return p.CheckpointTime == 0 })
-		if !isPinned && !m.reserved && s.nominated[m] == 0 {
+		if !isPinned && !m.hasPlaceholder && !m.reserved && s.nominated[m] == 0 {
 			s.candidates = append(s.candidates, m)
 		}
 	}
@@ -212,20 +212,21 @@ func (s *survey) consolidate(nodes []*machine) *command {
 	}
 	for _, m := range s.targets {
 		if !slices.Contains(nodes, m) {
-			pods.fill(m.free() - s.nominated[m])
+			pods.fill(m.pool, m.free()-s.nominated[m])
 		}
 	}
 	if pods.slots() == 0 {
 		return &command{nodes: nodes, movesPods: true}
 	}
-	k := slices.IndexFunc(s.pools, func(g *pool) bool { return pods.fits(g.slots) && s.mayLaunch(g, false) })
+	k := slices.IndexFunc(s.pools, func(g *pool) bool { return pods.fits(g) && s.mayLaunch(g, false) })
 	if k < 0 {
 		return nil
 	}
 	g := s.pools[k]
 	// Replacing a node with an identical one would evict its pods for nothing.
 	replacesItself := slices.ContainsFunc(nodes, func(m *machine) bool { return m.pool == g })
-	if pods.slots() > g.slots || g.price >= price || replacesItself {
+	pods.fill(g, g.slots)
+	if pods.slots() > 0 || g.price >= price || replacesItself {
 		return nil
 	}
 	return &command{nodes: nodes, movesPods: true, replacement: g}

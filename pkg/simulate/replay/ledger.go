@@ -26,6 +26,10 @@ type ledger struct {
 	busyUntil time.Time
 	// patience is the longest time for which a node group keeps idle nodes.
 	patience time.Duration
+
+	pullTime time.Duration
+	// pulledAt says when each node that has been given a pod has the image.
+	pulledAt map[string]time.Time
 }
 
 // run is the history of a job. A time is zero until its event has happened.
@@ -36,6 +40,8 @@ type run struct {
 	gang snapshot.GangID
 
 	submitted time.Time
+	// pulledAt is when all nodes of the job have its image.
+	pulledAt time.Time
 	// first is when the job started for the first time.
 	first time.Time
 	// started is when the current attempt started. It is reset when the attempt ends.
@@ -61,7 +67,7 @@ const (
 
 // newLedger returns a ledger, and adds an event to e for the submission of each job.
 func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
-	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart}
+	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart, pullTime: r.PullTime, pulledAt: map[string]time.Time{}}
 	for _, j := range r.Jobs {
 		state := &run{Job: j, submitted: traceStart.Add(j.Submit)}
 		l.runs, l.traceEnd = append(l.runs, state), timeline.Latest(l.traceEnd, state.submitted)
@@ -82,7 +88,7 @@ func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 		}
 	}
 	for _, g := range r.Config.NodeGroups {
-		l.patience = max(l.patience, idleTime(&g))
+		l.patience = max(l.patience, BaselineSettings{}.idleTimeOf(&g, AutoscalerIdleTime))
 	}
 	return l
 }
@@ -92,10 +98,27 @@ func (l *ledger) isOver(next time.Time) bool {
 	return next.IsZero() || next.Sub(l.busyUntil) > stuckAfter+l.patience
 }
 
-// start starts a job, and calls finish when it ends, unless it has been stopped in the meantime.
+// pull records that a pod of a job was bound to a node. The first pod on each node makes the kubelet pull the image.
+func (l *ledger) pull(r *run, node string, now time.Time) {
+	if l.pullTime == 0 {
+		return
+	}
+	l.pulledAt[node] = cmp.Or(l.pulledAt[node], now.Add(l.pullTime))
+	r.pulledAt = timeline.Latest(r.pulledAt, l.pulledAt[node])
+}
+
+// countAsBooting corrects the meter, which counts a job as running as soon as all its pods are bound.
+func (l *ledger) countAsBooting(r *run, d time.Duration) {
+	l.usage.Running -= float64(r.GPUs) * d.Hours()
+	l.usage.Booting += float64(r.GPUs) * d.Hours()
+}
+
+// start starts a job once its image is pulled, and calls finish when it ends, unless it has been stopped in the meantime.
 func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() error) {
-	r.started, r.first = now, cmp.Or(r.first, now)
-	end, stops := now.Add(r.Duration-r.saved), r.evictions+r.interruptions
+	r.started, r.first = timeline.Latest(now, r.pulledAt), cmp.Or(r.first, now)
+	r.pulledAt = time.Time{}
+	l.countAsBooting(r, r.started.Sub(now))
+	end, stops := r.started.Add(r.Duration-r.saved), r.evictions+r.interruptions
 	l.waiting -= r.GPUs
 	if r.interruptions < maxInterruptions {
 		l.busyUntil = timeline.Latest(l.busyUntil, end)
@@ -116,7 +139,8 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	if r.started.IsZero() {
 		return
 	}
-	ran := now.Sub(r.started)
+	l.countAsBooting(r, min(0, now.Sub(r.started))) // The job may have been stopped during a pull.
+	ran := max(0, now.Sub(r.started))
 	lost := ran
 	switch {
 	case r.CheckpointTime > 0 && (!interrupted || r.CheckpointTime <= spotNotice):

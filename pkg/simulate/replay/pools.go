@@ -30,6 +30,8 @@ type pool struct {
 	price float64
 	// slots is how many GPUs of a node the jobs can use, given the CPU and memory that they request for each GPU.
 	slots int
+	// idleTime is how long its nodes may stay empty.
+	idleTime time.Duration
 	// retryAt is the end of its back-off.
 	retryAt time.Time
 }
@@ -61,15 +63,6 @@ func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
 
 func (p *pool) maxNodes() int { return min(int(*p.config.MaxNodes), p.Max) }
 
-// idleTime returns how long the nodes of a group may stay idle before they are removed. Groups of external autoscalers have no
-// such setting, so they get the default of Cluster Autoscaler's --scale-down-unneeded-time.
-func idleTime(g *v1alpha1.NodeGroup) time.Duration {
-	if g.ScaleDownAfterIdle != nil {
-		return g.ScaleDownAfterIdle.Duration
-	}
-	return 10 * time.Minute
-}
-
 // machine is a node, or an instance that is still booting.
 type machine struct {
 	*simulate.Instance
@@ -86,6 +79,8 @@ type machine struct {
 	used, held int
 	// lastPodEvent is when a pod was last bound to the node or ended on it. Initially, it is when the node became ready.
 	lastPodEvent time.Time
+	// hasPlaceholder is set while a placeholder pod runs on the node, or waits for it to boot.
+	hasPlaceholder bool
 }
 
 // free returns the slots that the scheduler can use now.
@@ -99,13 +94,14 @@ func (m *machine) free() int {
 // pendingPods returns the pods that have no node.
 func (b *baseline) pendingPods() (d demand) {
 	for _, p := range b.pending {
-		d.add(p.podSize(), p.pods()-len(p.nodes))
+		d.add(p.kind, p.pods()-len(p.nodes))
 	}
 	return d
 }
 
 // project predicts where the pods that need a node will be placed, as an autoscaler would: first on ready nodes, and then on
-// booting nodes. It returns the slots that they take on each node, and the pods that fit nowhere.
+// booting nodes. It returns the slots that they take on each node, and the pods that fit nowhere. It also moves
+// the placeholder pods out of their way.
 func (b *baseline) project() (taken map[*machine]int, left demand) {
 	taken, left = map[*machine]int{}, b.pendingPods()
 	for _, m := range b.nodes {
@@ -118,11 +114,12 @@ func (b *baseline) project() (taken map[*machine]int, left demand) {
 			if m.ready != ready || m.cordoned {
 				continue
 			}
-			if slots := left.fill(m.pool.slots - m.used); slots > 0 {
+			if slots := left.fill(m.pool, m.pool.slots-m.used); slots > 0 {
 				taken[m] = slots
 			}
 		}
 	}
+	b.projectPlaceholders(taken, &left)
 	return taken, left
 }
 
@@ -131,8 +128,8 @@ func (b *baseline) scaleUp() {
 	_, pods := b.project()
 	for _, reserved := range []bool{true, false} {
 		for _, g := range b.pools {
-			for pods.fits(g.slots) && b.launch(g, reserved) != nil {
-				pods.fill(g.slots)
+			for pods.fits(g) && b.launch(g, reserved) != nil {
+				pods.fill(g, g.slots)
 			}
 		}
 	}

@@ -29,7 +29,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
-// Replay describes a trace and the cluster that it runs on. The same settings apply to capmgr and to the baselines.
+// Replay describes a trace and the cluster that it runs on. The jobs, the cloud and the prices are the same for all systems.
 type Replay struct {
 	Config *v1alpha1.Config
 	Jobs   []Job
@@ -40,12 +40,17 @@ type Replay struct {
 	Groups func() map[string]*simulate.Group
 	// BootTime returns how long an instance takes from its launch until its GPUs can be used.
 	BootTime func(g *simulate.Group, i *simulate.Instance) time.Duration
+	// PullTime is how long the first pod on each node waits for the image, which all jobs share.
+	PullTime time.Duration
 
 	// Refusals are the times in which the cloud has no capacity.
 	Refusals []Refusal
 	// SpotLifetimes has the mean time until an instance is interrupted, for each node group that uses Spot instances.
 	SpotLifetimes map[string]time.Duration
 
+	Baselines BaselineSettings
+	// Spot, if it is not empty, takes the choice between Spot and on-demand instances away from capmgr.
+	Spot SpotRule
 	// SpareFactor, if it is not zero, gives capmgr a CapacityBuffer with this factor in the queue of the first job.
 	SpareFactor float64
 	// WithoutForecasts leaves out the forecasts of start times. They take most of the time, and change no decision.
@@ -251,6 +256,9 @@ func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 // submit creates the Job.
 func (r *capmgrRun) submit(state *run) {
 	job := state.Manifest(r.queueOf(state.Job), r.Config.SchedulerNames[0])
+	if selected := r.Spot.capacityTypeOf(state.Job); selected != "" {
+		job.Spec.Template.Spec.NodeSelector = map[string]string{capacityTypeLabel: selected}
+	}
 	r.world.PutJob(job)
 	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: job.Name, UID: string(job.UID)}.GangID()
 	r.byGang[state.gang], r.lastSubmission = state, r.world.Now
@@ -266,7 +274,11 @@ func (r *capmgrRun) applied(p *plan.Plan) {
 			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "" && !s.Relocates)
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
-			if job.started.IsZero() && r.boundPods(s.Gang) >= job.pods() {
+			nodes := r.nodesOf(s.Gang)
+			for _, node := range nodes {
+				r.pull(job, node, w.Now)
+			}
+			if job.started.IsZero() && len(nodes) >= job.pods() {
 				r.start(job, w.Now, &r.clock.Events, func() error { return w.CompleteJob(Namespace, job.Name) })
 			}
 		}
@@ -281,14 +293,14 @@ func (r *capmgrRun) applied(p *plan.Plan) {
 	}
 }
 
-// boundPods returns how many pods of a Job have a node and are not being deleted.
-func (r *capmgrRun) boundPods(job snapshot.ObjectRef) (n int) {
+// nodesOf returns the node of each bound pod of a Job that is not being deleted.
+func (r *capmgrRun) nodesOf(job snapshot.ObjectRef) (nodes []string) {
 	for _, p := range store.Owned[*corev1.Pod](r.world.Objects, types.UID(job.UID)) {
 		if p.Spec.NodeName != "" && p.DeletionTimestamp == nil {
-			n++
+			nodes = append(nodes, p.Spec.NodeName)
 		}
 	}
-	return n
+	return nodes
 }
 
 // level returns the current state of the cluster. It can use the last snapshot, because the plan for that snapshot changed nothing.

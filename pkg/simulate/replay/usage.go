@@ -14,7 +14,7 @@ type Usage struct {
 	Fragments float64 `json:"fragments"`
 	// Idle is the time of nodes on which no pod used a GPU.
 	Idle float64 `json:"idle"`
-	// Booting is the time from the launch of a node until its GPUs were allocatable.
+	// Booting is the time from the launch of a node until its GPUs were allocatable, and the time in which jobs waited for an image.
 	Booting float64 `json:"booting"`
 }
 
