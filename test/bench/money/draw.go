@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -30,14 +31,33 @@ func (s series) dotOf(of func(*measurement) point) dot {
 	}
 }
 
+// bestDots returns the settings of a baseline that no other setting beats in both waste and wait, the cheapest first. It stops at the
+// first one that is faster than some wait, because the waste of still faster settings would dwarf the rest of the picture.
+func (s series) bestDots(b baseline, wait float64) (best []dot) {
+	var all []dot
+	for k := range settings() {
+		all = append(all, s.dotOf(func(m *measurement) point { return m.frontiers[b][k] }))
+	}
+	slices.SortFunc(all, func(x, y dot) int { return cmp.Compare(x.waste, y.waste) })
+	for _, d := range all {
+		if len(best) == 0 || d.wait < best[len(best)-1].wait {
+			best = append(best, d)
+		}
+		if d.wait < wait {
+			break
+		}
+	}
+	return best
+}
+
 type picture struct{ strings.Builder }
 
 func (p *picture) add(format string, args ...any) { fmt.Fprintf(p, format+"\n", args...) }
 
 // draw returns a picture of waste against wait as SVG.
 func draw(all []series) string {
-	const title = "Waste and mean wait of capmgr as installed, and of other systems with idle times from 0 to 120 minutes"
-	all = slices.DeleteFunc(slices.Clone(all), func(s series) bool { return s.scarce })
+	const title = "Waste and mean wait of capmgr as installed, and of other systems with their best settings"
+	all = slices.DeleteFunc(slices.Clone(all), func(s series) bool { return !s.tunesBaselines() })
 	width, height := panelsPerRow*panelWidth, headerHeight+(len(all)+panelsPerRow-1)/panelsPerRow*panelHeight
 	var p picture
 	p.add(`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="sans-serif" font-size="12">`, width, height)
@@ -65,15 +85,16 @@ func (p *picture) addPanel(s series) {
 	var lines [baselines][]dot
 	most := capmgr
 	for b := range baselines {
-		for _, minutes := range idleMinutes {
-			d := s.dotOf(func(m *measurement) point { return m.at(b, minutes) })
-			lines[b], most = append(lines[b], d), dot{max(most.wait, d.wait), max(most.waste, d.waste)}
+		lines[b] = s.bestDots(b, capmgr.wait)
+		for _, d := range lines[b] {
+			most = dot{max(most.wait, d.wait), max(most.waste, d.waste)}
 		}
 	}
 	most = dot{most.wait * 1.05, most.waste * 1.05}
 	x := func(wait float64) float64 { return plotWidth * wait / most.wait }
 	y := func(waste float64) float64 { return plotHeight * (1 - waste/most.waste) }
 	p.add(`<text x="-36" y="-14" font-weight="bold">%s</text>`, s.title)
+	p.add(`<text x="%d" y="-2" text-anchor="end">%s</text>`, plotWidth, s.users())
 	for _, v := range ticks(most.waste) {
 		p.add(`<path d="M0 %.0fH%d" stroke="#ddd"/><text x="-6" y="%.0f" text-anchor="end">%.3g %%</text>`, y(v), plotWidth, y(v)+4, v)
 	}

@@ -21,10 +21,16 @@ type experiment struct {
 
 	// scarce is set if jobs compete for too few nodes. Then the ratio compares waits instead of waste.
 	scarce bool
-	// goal is the highest mean ratio that capmgr may have. Zero means that the result is only published.
-	goal float64
-	// hasConditions is set if capmgr must not reach the goal at the expense of something else. See conditions.
-	hasConditions bool
+	// goals returns what must hold. It is nil if the results are only published.
+	goals func(series) []check
+	// variesRuntimes is set if capmgr also runs with declared runtimes.
+	variesRuntimes bool
+	// defaultsOnly is set if the baselines run only with their default settings.
+	defaultsOnly bool
+	// spotLifetime is the mean time until a Spot instance is interrupted. It is zero if there are no Spot instances.
+	spotLifetime time.Duration
+	// workloads, if there are any, replace the traces.
+	workloads []workload
 }
 
 // group is a node group, whose name begins with its instance type.
@@ -34,16 +40,31 @@ type group struct {
 }
 
 var experiments = []experiment{
-	{name: "8-gpu", title: "Nodes with 8 GPUs", groups: largeNodes, goal: 0.55, hasConditions: true},
-	{name: "1-gpu", title: "Nodes with 1 GPU", groups: smallNodes, goal: 0.50, hasConditions: true},
-	{name: "g5-mix", title: "Three node sizes", groups: threeSizes, goal: 0.85, hasConditions: true},
-	{name: "scarce", title: "Scarce nodes with 8 GPUs", groups: scarceNodes, scarce: true, goal: 0.55, hasConditions: true},
+	{name: "8-gpu", title: "Nodes with 8 GPUs", groups: largeNodes, goals: series.notDearer, variesRuntimes: true},
+	{name: "1-gpu", title: "Nodes with 1 GPU", groups: smallNodes, goals: series.notDearer, variesRuntimes: true},
+	{name: "g5-mix", title: "Three node sizes", groups: threeSizes, goals: series.notDearer, variesRuntimes: true},
+	{name: "scarce", title: "Scarce nodes with 8 GPUs", groups: scarceNodes, scarce: true, goals: series.shorterWaits, variesRuntimes: true},
 
+	{name: "image-pull", title: "1 GPU and an image pull", groups: smallNodes, change: addImagePull},
 	{name: "large-pods", title: "Pods with up to 8 GPUs", groups: largeNodes, change: enlargePods},
 	{name: "checkpoints", title: "Jobs with checkpoints", groups: largeNodes, change: addCheckpoints},
 	{name: "g5-mix-checkpoints", title: "Checkpoints on three node sizes", groups: threeSizes, change: addCheckpoints},
 	{name: "refusals", title: "A cloud that often refuses", groups: twoZones, change: addRefusals},
+
+	{name: "spot", title: "Spot for a day, all jobs with checkpoints",
+		groups: bothKinds, spotLifetime: day, change: checkpointsInOneOf(1), goals: series.halfTheBill},
+	{name: "spot-1d", title: "Spot for a day, half of the jobs with checkpoints",
+		groups: bothKinds, spotLifetime: day, change: checkpointsInOneOf(2), goals: series.asGoodAsCareful},
+	{name: "spot-7d", title: "Spot for a week, half of the jobs with checkpoints",
+		groups: bothKinds, spotLifetime: 7 * day, change: checkpointsInOneOf(2), goals: series.asGoodAsCareful},
+	{name: "long-gang-1d", title: "Spot for a day, a long gang without checkpoints",
+		groups: bothKinds, spotLifetime: day, workloads: longGang, goals: series.likeOnDemand},
+	{name: "long-gang-7d", title: "Spot for a week, a long gang without checkpoints",
+		groups: bothKinds, spotLifetime: 7 * day, workloads: longGang, goals: series.likeOnDemand},
 }
+
+// addImagePull lets the first job on each node wait five minutes for its image.
+func addImagePull(r *replay.Replay) { r.PullTime = 5 * time.Minute }
 
 func largeNodes(workload) []group { return []group{{name: "p4d-24xlarge", maxNodes: 1000}} }
 
@@ -54,7 +75,10 @@ func smallNodes(w workload) []group {
 	return []group{{name: "g5-xlarge", maxNodes: 2000}}
 }
 
-func threeSizes(workload) []group {
+func threeSizes(w workload) []group {
+	if w.isSmall() { // It would use only the smallest size.
+		return nil
+	}
 	return []group{{name: "g5-xlarge", maxNodes: 150}, {name: "g5-12xlarge", maxNodes: 50}, {name: "g5-48xlarge", maxNodes: 100}}
 }
 
@@ -145,6 +169,9 @@ nodeGroups:
 	r.Groups = func() map[string]*simulate.Group {
 		groups, _ := simulate.GroupsOf(c, nil, nil) // It has succeeded above.
 		return groups
+	}
+	if e.hasSpot() {
+		addSpot(r, e.spotLifetime)
 	}
 	if e.change != nil {
 		e.change(r)

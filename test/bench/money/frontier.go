@@ -43,7 +43,7 @@ func (p point) longestWait(aboveGPUs int) (longest float64) {
 	return longest
 }
 
-// frontier has one point of a baseline for each of the idleMinutes.
+// frontier has one point of a baseline for each of the settings.
 type frontier []point
 
 func (f frontier) fastest() point {
@@ -51,7 +51,7 @@ func (f frontier) fastest() point {
 }
 
 // wasteAt returns the least waste with which the baseline waits no longer than some time. Between any faster point and any slower one,
-// it interpolates. A baseline that is never so fast counts with its fastest point, which flatters it.
+// it interpolates. A baseline that is never so fast counts with its fastest point.
 func (f frontier) wasteAt(wait float64) float64 {
 	if fastest := f.fastest(); fastest.wait > wait {
 		return fastest.waste

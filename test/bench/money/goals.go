@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"math"
+	"slices"
 )
 
 // largeGang is the size above which a gang needs more than one node with 8 GPUs.
@@ -19,39 +20,75 @@ type check struct {
 // isMet compares with the precision of the published figures.
 func (c check) isMet() bool { return math.Round(c.got*100) <= math.Round(c.most*100) }
 
-// checks returns the goal of an experiment, and its conditions.
-func (s series) checks() (all []check) {
-	if s.goal == 0 {
+// checks returns the goals of an experiment.
+func (s series) checks() []check {
+	if s.goals == nil {
 		return nil
 	}
-	what := "waste against the best baseline at equal wait"
-	if s.scarce {
-		what = "mean wait against the gang scheduler"
-	}
-	all = append(all, check{what: what, got: s.meanRatio(undeclared), most: s.goal})
-	if s.hasConditions {
-		all = append(all, s.conditions()...)
-	}
-	return all
+	return s.goals(s)
 }
 
-// conditions make sure that a good ratio is not bought with lost work, a higher bill or starving gangs, and that users are not
-// punished for declaring runtimes.
+// notDearer compares capmgr with the gang scheduler and Cluster Autoscaler, each with its defaults.
+func (s series) notDearer() []check {
+	all := append(s.conditions(),
+		check{what: "mean bill above the gang scheduler, in percent", got: 100 * (s.mean((*measurement).billRatio) - 1), most: 1},
+		s.highestBill(3))
+	if s.small {
+		longer := 0.0
+		for _, m := range s.cases {
+			longer += (m.capmgr[undeclared].wait - m.reference.wait) / float64(len(s.cases))
+		}
+		return append(all, check{what: "mean wait above the gang scheduler, in seconds", got: longer, most: 30})
+	}
+	if slices.ContainsFunc(s.cases, func(m *measurement) bool { return m.formerWaits[s.name] == 0 }) {
+		return all
+	}
+	ratio := s.mean(func(m *measurement) float64 { return m.capmgr[undeclared].wait / m.formerWaits[s.name] })
+	return append(all, check{what: "mean wait against the former spare GPUs", got: ratio, most: 1.1})
+}
+
+// shorterWaits applies when nodes are scarce. A small team has too few waiting jobs for their order to matter.
+func (s series) shorterWaits() []check {
+	all := append(s.conditions(), s.highestBill(1))
+	if s.small {
+		return all
+	}
+	what := fmt.Sprintf("longest wait above %d GPUs against the gang scheduler", largeGang)
+	return append(all,
+		check{what: "mean wait against the gang scheduler", got: s.meanRatio(undeclared), most: 0.55},
+		s.worst(what, 1.2, func(m *measurement) float64 {
+			return m.capmgr[undeclared].longestWait(largeGang) / max(1, m.reference.longestWait(largeGang))
+		}))
+}
+
+func (s series) halfTheBill() []check {
+	return []check{s.worst("bill against never Spot", 0.55, (*measurement).spotBill)}
+}
+
+func (s series) likeOnDemand() []check {
+	return []check{s.worst("bill against never Spot", 1.05, (*measurement).spotBill)}
+}
+
+func (s series) asGoodAsCareful() []check {
+	return []check{s.worst("cost with delays against Spot for the jobs with checkpoints", 1.05, func(m *measurement) float64 {
+		return m.relativeCost(m.spot[""])
+	})}
+}
+
+// conditions make sure that a goal is not reached at the expense of lost work or longer waits, and that users are not punished for
+// declaring runtimes.
 func (s series) conditions() []check {
 	all := []check{
-		s.worst("work lost by evictions, in percent", 0.5, func(p, _ point) float64 { return 100 * p.lostShare() }),
-		s.worst("bill above the bill of the gang scheduler, in percent", 1, func(p, reference point) float64 {
-			return 100 * (p.TraceDollars/reference.TraceDollars - 1)
-		}),
-		s.worst("mean wait of a workload against the gang scheduler", 1, func(p, reference point) float64 {
-			return p.wait / reference.wait
-		}),
+		s.worst("work lost by evictions, in percent", 0.5, func(m *measurement) float64 { return 100 * m.capmgr[undeclared].lostShare() }),
 	}
-	if s.scarce {
-		what := fmt.Sprintf("longest wait above %d GPUs against the gang scheduler", largeGang)
-		all = append(all, s.worst(what, 1.2, func(p, reference point) float64 {
-			return p.longestWait(largeGang) / max(1, reference.longestWait(largeGang))
-		}))
+	if s.small {
+		return all
+	}
+	all = append(all, s.worst("mean wait of a workload against the gang scheduler", 1, func(m *measurement) float64 {
+		return m.capmgr[undeclared].wait / m.reference.wait
+	}))
+	if !s.variesRuntimes {
+		return all
 	}
 	none := s.meanRatio(undeclared)
 	return append(all,
@@ -59,11 +96,15 @@ func (s series) conditions() []check {
 		check{what: "ratio with too long runtimes against none", got: s.meanRatio(tooLong) / none, most: 1.05})
 }
 
-// worst returns the check of a figure that every workload has to meet without declared runtimes.
-func (s series) worst(what string, most float64, figure func(capmgr, reference point) float64) check {
+func (s series) highestBill(most float64) check {
+	return s.worst("bill above the gang scheduler, in percent", most, func(m *measurement) float64 { return 100 * (m.billRatio() - 1) })
+}
+
+// worst returns the check of a figure that every workload has to meet.
+func (s series) worst(what string, most float64, figure func(*measurement) float64) check {
 	c := check{what: what, got: math.Inf(-1), most: most}
 	for _, m := range s.cases {
-		if got := figure(m.capmgr[undeclared], m.reference); got > c.got {
+		if got := figure(m); got > c.got {
 			c.got, c.where = got, m.name
 		}
 	}

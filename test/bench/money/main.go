@@ -1,7 +1,7 @@
 // Command money compares the cost and the waits of capmgr, as installed, with the baselines of package replay. It prints its results
 // as Markdown, draws the picture of docs/reference/benchmarks.md, and fails if capmgr misses a goal.
 //
-//	money [flags] FOLDER    measures the five published workloads, whose traces are in the folder
+//	money [flags] FOLDER    measures the published workloads, whose traces are in the folder
 //	money [flags] FILE...   measures other traces
 package main
 
@@ -28,7 +28,7 @@ func main() {
 	var o options
 	flag.StringVar(&o.output, "output", "_output/money", "folder for the results and the picture")
 	flag.StringVar(&o.only, "only", "", "names of the experiments to run, separated by commas (default: all)")
-	flag.BoolVar(&o.short, "short", false, "run two workloads without declared runtimes; capmgr only has to be ahead")
+	flag.BoolVar(&o.short, "short", false, "run only the experiments with goals, and only defaults against defaults")
 	flag.Parse()
 	o.traces = flag.Args()
 	debug.SetGCPercent(800) // A simulation makes much garbage, and keeps little.
@@ -46,9 +46,6 @@ func (o options) run(ctx context.Context) error {
 	selected, err := o.experiments()
 	if err != nil {
 		return err
-	}
-	if o.short && len(workloads) > 2 {
-		workloads = []workload{workloads[0], workloads[len(workloads)/2]}
 	}
 	all, err := measure(ctx, selected, workloads)
 	if err != nil {
@@ -70,12 +67,12 @@ func (o options) experiments() (selected []experiment, err error) {
 	only := strings.FieldsFunc(o.only, func(r rune) bool { return r == ',' })
 	for _, e := range experiments {
 		names = append(names, e.name)
-		if len(only) > 0 && !slices.Contains(only, e.name) || len(only) == 0 && o.short && e.goal == 0 {
+		isDefault := len(only) == 0 && (!o.short || e.goals != nil)
+		if !isDefault && !slices.Contains(only, e.name) {
 			continue
 		}
-		if o.short && e.goal > 0 {
-			// The goals are meant for means over five workloads. The mean of two scatters too much for them.
-			e.goal, e.hasConditions = 1, false
+		if o.short {
+			e.defaultsOnly, e.variesRuntimes = true, false
 		}
 		selected = append(selected, e)
 	}

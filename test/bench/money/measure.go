@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
@@ -30,54 +29,89 @@ var runBaseline = [baselines]func(*replay.Replay) *replay.Result{
 	karpenter:     (*replay.Replay).Consolidating,
 }
 
-// idleMinutes are the idle times with which each baseline runs. They let it trade money for shorter waits.
-var idleMinutes = []int{0, 2, 5, 10, 15, 20, 30, 60, 120}
+// setting is one way in which the administrator of a baseline can trade money for shorter waits.
+type setting struct{ idleMinutes, placeholderGPUs int }
 
-// These are the default idle times of Cluster Autoscaler and Karpenter.
-const autoscalerIdleMinutes, karpenterIdleMinutes = 10, 0
+// settings returns the settings with which each baseline runs.
+func settings() (all []setting) {
+	for _, minutes := range []int{0, 2, 5, 10, 15, 20, 30, 60, 120} {
+		all = append(all, setting{minutes, 0})
+	}
+	for _, gpus := range []int{1, 2, 4, 8, 16, 24, 48} {
+		all = append(all, setting{2, gpus}, setting{10, gpus})
+	}
+	return all
+}
 
-// series is what an experiment has measured.
+// series is what an experiment has measured, either for the small teams or for the large workloads.
 type series struct {
 	experiment
+	small bool
 	cases []*measurement
+}
+
+func (s series) users() string {
+	if s.small {
+		return "small teams"
+	}
+	return "large workloads"
 }
 
 // measurement has the runs of one workload in one experiment.
 type measurement struct {
 	workload
-	// capmgr has only its first entry unless the experiment has conditions.
+	// capmgr has only its first entry unless the experiment varies runtimes.
 	capmgr [declarations]point
-	// reference is the gang scheduler beside Cluster Autoscaler with its default idle time. If nodes are scarce, it has the idle
-	// time of capmgr instead.
-	reference point
-	// frontiers are empty if nodes are scarce.
+	// reference is the gang scheduler beside Cluster Autoscaler, and karpenter is the same beside Karpenter. Both have their defaults.
+	reference, karpenter point
+	// frontiers are empty unless the experiment tunes the baselines.
 	frontiers [baselines]frontier
 	// surcharge is the part of the waste that no system can avoid, because the cheapest nodes run out.
 	surcharge float64
+
+	// Experiments with Spot instances have only these runs, of capmgr and of the reference.
+	spot, referenceSpot map[replay.SpotRule]spotRun
 }
+
+func (e experiment) tunesBaselines() bool { return !e.defaultsOnly && !e.scarce && !e.hasSpot() }
 
 // measure runs the workloads in each experiment, on all processors.
 func measure(ctx context.Context, selected []experiment, workloads []workload) (all []series, err error) {
 	runs, ctx := errgroup.WithContext(ctx)
 	runs.SetLimit(runtime.GOMAXPROCS(0))
 	for _, e := range selected {
-		s := series{experiment: e}
-		for _, w := range workloads {
-			if e.groups(w) == nil {
-				continue
-			}
-			m := &measurement{workload: w}
-			s.cases = append(s.cases, m)
-			runs.Go(func() error { return m.runBaselines(e) })
-			for d := range declarations {
-				if d == undeclared || e.hasConditions {
-					runs.Go(func() error { return m.runCapmgr(ctx, e, d) })
+		if e.workloads == nil {
+			e.workloads = workloads
+		}
+		for _, small := range []bool{true, false} {
+			s := series{experiment: e, small: small}
+			for _, w := range e.workloads {
+				if w.isSmall() == small && e.groups(w) != nil {
+					s.cases = append(s.cases, e.start(ctx, runs, w))
 				}
 			}
+			if len(s.cases) > 0 {
+				all = append(all, s)
+			}
 		}
-		all = append(all, s)
 	}
 	return all, runs.Wait()
+}
+
+// start starts the runs of one workload. The measurement is complete when they have ended.
+func (e experiment) start(ctx context.Context, runs *errgroup.Group, w workload) *measurement {
+	m := &measurement{workload: w}
+	if e.hasSpot() {
+		runs.Go(func() error { return m.runSpot(ctx, e) })
+		return m
+	}
+	runs.Go(func() error { return m.runBaselines(e) })
+	for d := range declarations {
+		if d == undeclared || e.variesRuntimes {
+			runs.Go(func() error { return m.runCapmgr(ctx, e, d) })
+		}
+	}
+	return m
 }
 
 func (m *measurement) runCapmgr(ctx context.Context, e experiment, d declaration) error {
@@ -101,44 +135,38 @@ func (m *measurement) runBaselines(e experiment) error {
 	if err != nil {
 		return err
 	}
-	if e.scarce {
-		m.reference, err = pointOf(r, r.GangsOnly())
+	run := func(b baseline) point {
+		p, failure := pointOf(r, runBaseline[b](r))
+		if failure != nil {
+			err = fmt.Errorf("run %s in the experiment %s: %w", m.name, e.name, failure)
+		}
+		return p
+	}
+	r.Baselines.OwnDefaults = true
+	m.reference, m.karpenter = run(gangScheduler), run(karpenter)
+	if !e.tunesBaselines() {
 		return err
 	}
 	m.surcharge, _ = r.Surcharge()
-	for _, minutes := range idleMinutes {
-		for k := range r.Config.NodeGroups {
-			r.Config.NodeGroups[k].ScaleDownAfterIdle = &metav1.Duration{Duration: time.Duration(minutes) * time.Minute}
-		}
-		for b, run := range runBaseline {
-			p, err := pointOf(r, run(r))
-			if err != nil {
-				return fmt.Errorf("run %s in the experiment %s: %w", m.name, e.name, err)
-			}
-			m.frontiers[b] = append(m.frontiers[b], p)
+	for _, s := range settings() {
+		r.Baselines = replay.BaselineSettings{IdleTime: new(time.Duration(s.idleMinutes) * time.Minute), PlaceholderGPUs: s.placeholderGPUs}
+		for b := range baselines {
+			m.frontiers[b] = append(m.frontiers[b], run(b))
 		}
 	}
-	m.reference = m.at(gangScheduler, autoscalerIdleMinutes)
-	return nil
+	return err
 }
 
-// at returns the point of a baseline with one of the idleMinutes.
-func (m *measurement) at(b baseline, minutes int) point {
-	return m.frontiers[b][slices.Index(idleMinutes, minutes)]
+func (m *measurement) billRatio() float64 {
+	return m.capmgr[undeclared].TraceDollars / m.reference.TraceDollars
 }
 
-// rivalWaste returns the least waste of the two baselines with Cluster Autoscaler at the wait of a point.
+// rivalWaste returns the least waste of any baseline with any setting at the wait of a point.
 func (m *measurement) rivalWaste(p point) float64 {
-	return min(m.frontiers[gangScheduler].wasteAt(p.wait), m.frontiers[kubeScheduler].wasteAt(p.wait))
+	return slices.Concat(m.frontiers[:]...).wasteAt(p.wait)
 }
 
-// leastWaste is like rivalWaste, but includes Karpenter. Karpenter alone would be too weak a rival at short waits, because each move
-// delays a job, and its users can turn moves off.
-func (m *measurement) leastWaste(p point) float64 {
-	return min(m.rivalWaste(p), m.frontiers[karpenter].wasteAt(p.wait))
-}
-
-// ratio is the figure that the goal of an experiment limits.
+// ratio compares capmgr's waste with the tuned baselines. If nodes are scarce, it compares the wait with the reference.
 func (e experiment) ratio(m *measurement, d declaration) float64 {
 	p := m.capmgr[d]
 	if e.scarce {

@@ -3,18 +3,21 @@ package main
 import (
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
 const legend = `Bills and waste count until the last submission, and capmgr knows no runtimes unless a column says so. Figures in
-brackets belong to the gang scheduler beside Cluster Autoscaler. "Ratio" compares the waste of capmgr with the better of the two
-baselines with Cluster Autoscaler at the same mean wait, and "with Karpenter" compares it with the best of all three baselines.
-"Saving" is the same difference as a share of the whole bill. The sign † means that the gang scheduler beside Cluster Autoscaler is
-never as fast as capmgr, so that its fastest point counts.
+brackets belong to the gang scheduler beside Cluster Autoscaler. The first two tables of an experiment compare defaults with defaults.
+"Ratio" compares capmgr's waste with the best baseline at the same mean wait, with its best idle time and number of placeholder pods.
+"Saving" is the same difference as a share of the whole bill. "Cost with delays" is the whole bill plus four times the on-demand price
+of the GPU time by which jobs are delayed, relative to capmgr with Spot for exactly the jobs with checkpoints.
 `
 
 // column is one figure for each workload.
@@ -28,22 +31,16 @@ type column struct {
 // printResults prints the tables of each experiment, and then the goals. It returns an error if any goal is missed.
 func printResults(out io.Writer, all []series) error {
 	fmt.Fprint(out, legend)
-	goals, missed := [][]string{{"experiment", "figure", "result", "at most", "worst workload", "verdict"}}, 0
+	goals, missed := [][]string{{"experiment", "for", "figure", "result", "at most", "worst workload", "verdict"}}, 0
 	for _, s := range all {
-		fmt.Fprintf(out, "\n## %s (%s)\n", s.title, s.name)
-		if s.scarce {
-			s.printTable(out, s.scarcityColumns())
-		} else {
-			s.printTable(out, s.ratioColumns())
-		}
-		s.printTable(out, s.billColumns())
+		s.print(out)
 		for _, c := range s.checks() {
 			verdict := "met"
 			if !c.isMet() {
 				verdict = "MISSED"
 				missed++
 			}
-			goals = append(goals, []string{s.name, c.what, fmt.Sprintf("%.2f", c.got), fmt.Sprintf("%.2f", c.most), c.where, verdict})
+			goals = append(goals, []string{s.name, s.users(), c.what, fmt.Sprintf("%.2f", c.got), fmt.Sprintf("%.2f", c.most), c.where, verdict})
 		}
 	}
 	if len(goals) > 1 {
@@ -56,10 +53,31 @@ func printResults(out io.Writer, all []series) error {
 	return nil
 }
 
+func (s series) print(out io.Writer) {
+	fmt.Fprintf(out, "\n## %s: %s (%s)\n", s.title, s.users(), s.name)
+	if s.hasSpot() {
+		s.printSpot(out)
+		return
+	}
+	s.printTable(out, s.billColumns())
+	s.printTable(out, s.karpenterColumns())
+	if s.scarce {
+		s.printTable(out, s.scarcityColumns())
+	}
+	if s.tunesBaselines() {
+		s.printTable(out, s.ratioColumns())
+	}
+}
+
 // ratioColumns compare capmgr with the baselines at equal waits.
 func (s series) ratioColumns() []column {
 	columns := []column{{name: "waste", cell: func(m *measurement) string { return dollars(m.capmgr[undeclared].waste) }}}
-	columns = append(columns, s.comparedWith("ratio", (*measurement).rivalWaste)...)
+	columns = append(columns,
+		s.factor("ratio", func(m *measurement) float64 { return s.ratio(m, undeclared) }),
+		s.saving("saving", func(m *measurement) float64 {
+			p := m.capmgr[undeclared]
+			return p.TraceDollars / (p.TraceDollars - p.waste + m.rivalWaste(p))
+		}))
 	columns = append(columns, s.runtimeColumns()...)
 	if slices.ContainsFunc(s.cases, func(m *measurement) bool { return m.surcharge >= 1 }) {
 		columns = append(columns,
@@ -69,31 +87,11 @@ func (s series) ratioColumns() []column {
 				return (p.waste - m.surcharge) / (m.rivalWaste(p) - m.surcharge)
 			}))
 	}
-	columns = append(columns, s.comparedWith("with Karpenter", (*measurement).leastWaste)...)
-	return append(columns, column{name: "Karpenter as installed", cell: func(m *measurement) string {
-		p := m.at(karpenter, karpenterIdleMinutes)
-		return fmt.Sprintf("%s, %.0f s, %d moves", dollars(p.waste), p.wait, p.Evictions)
-	}})
-}
-
-// comparedWith returns the ratio and the saving against the waste of a rival.
-func (s series) comparedWith(name string, rivalWaste func(*measurement, point) float64) []column {
-	ratio := s.factor(name, func(m *measurement) float64 { return m.capmgr[undeclared].waste / rivalWaste(m, m.capmgr[undeclared]) })
-	unmarked := ratio.cell
-	ratio.cell = func(m *measurement) string {
-		if m.frontiers[gangScheduler].fastest().wait > m.capmgr[undeclared].wait {
-			return unmarked(m) + "†"
-		}
-		return unmarked(m)
-	}
-	return []column{ratio, s.saving("saving", func(m *measurement) float64 {
-		p := m.capmgr[undeclared]
-		return p.TraceDollars / (p.TraceDollars - p.waste + rivalWaste(m, p))
-	})}
+	return columns
 }
 
 func (s series) runtimeColumns() []column {
-	if !s.hasConditions {
+	if !s.variesRuntimes {
 		return nil
 	}
 	return []column{
@@ -120,7 +118,7 @@ func (s series) billColumns() []column {
 		{name: "bill", cell: func(m *measurement) string {
 			return fmt.Sprintf("%s (%s)", dollars(m.capmgr[undeclared].TraceDollars), dollars(m.reference.TraceDollars))
 		}},
-		s.saving("lower by", func(m *measurement) float64 { return m.capmgr[undeclared].TraceDollars / m.reference.TraceDollars }),
+		s.saving("lower by", (*measurement).billRatio),
 		s.saving("until the last job ends", func(m *measurement) float64 { return m.capmgr[undeclared].Dollars / m.reference.Dollars }),
 		s.waits("mean wait", func(p point) float64 { return p.wait }),
 		s.waits("of it pending", func(p point) float64 { return seconds(p.MeanPending) }),
@@ -130,8 +128,30 @@ func (s series) billColumns() []column {
 	}
 }
 
+// karpenterColumns compare capmgr with Karpenter as it is installed.
+func (s series) karpenterColumns() []column {
+	return []column{
+		{name: "Karpenter's bill", cell: func(m *measurement) string { return dollars(m.karpenter.TraceDollars) }},
+		s.saving("capmgr's is lower by", func(m *measurement) float64 { return m.capmgr[undeclared].TraceDollars / m.karpenter.TraceDollars }),
+		s.duration("Karpenter's mean wait", func(m *measurement) replay.Seconds { return m.karpenter.MeanWait }),
+		s.duration("weighted by GPUs", func(m *measurement) replay.Seconds { return m.karpenter.MeanWaitPerGPU }),
+		{name: "moves", cell: func(m *measurement) string { return fmt.Sprint(m.karpenter.Evictions) }},
+	}
+}
+
 func (s series) factor(name string, value func(*measurement) float64) column {
-	return column{name, func(m *measurement) string { return fmt.Sprintf("%.2f", value(m)) }, fmt.Sprintf("%.2f", s.mean(value))}
+	format := func(v float64) string {
+		if math.IsInf(v, 1) {
+			return "never ends"
+		}
+		return fmt.Sprintf("%.2f", v)
+	}
+	return column{name, func(m *measurement) string { return format(value(m)) }, format(s.mean(value))}
+}
+
+// beside shows the figures of a second column in brackets.
+func beside(a, b column) column {
+	return column{a.name, func(m *measurement) string { return a.cell(m) + " (" + b.cell(m) + ")" }, a.mean + " (" + b.mean + ")"}
 }
 
 // saving shows how far a ratio of two bills is below one.
@@ -141,13 +161,19 @@ func (s series) saving(name string, ratio func(*measurement) float64) column {
 
 // waits shows a time of capmgr beside the same time of the reference.
 func (s series) waits(name string, inSeconds func(point) float64) column {
-	unit, scale := "s", 1.0
+	of := func(p point) replay.Seconds { return replay.Seconds(inSeconds(p) * float64(time.Second)) }
+	return beside(
+		s.duration(name, func(m *measurement) replay.Seconds { return of(m.capmgr[undeclared]) }),
+		s.duration("", func(m *measurement) replay.Seconds { return of(m.reference) }))
+}
+
+func (s series) duration(name string, of func(*measurement) replay.Seconds) column {
+	format, scale := "%.0f s", 1.0
 	if s.scarce {
-		unit, scale = "min", 60
+		format, scale = "%.0f min", 60
 	}
-	return column{name: name, cell: func(m *measurement) string {
-		return fmt.Sprintf("%.0f (%.0f) %s", inSeconds(m.capmgr[undeclared])/scale, inSeconds(m.reference)/scale, unit)
-	}}
+	value := func(m *measurement) float64 { return seconds(of(m)) / scale }
+	return column{name, func(m *measurement) string { return fmt.Sprintf(format, value(m)) }, fmt.Sprintf(format, s.mean(value))}
 }
 
 func (s series) printTable(out io.Writer, columns []column) {
@@ -168,8 +194,8 @@ func (s series) printTable(out io.Writer, columns []column) {
 // printPoints prints the mean wait and the waste of every run of a baseline.
 func printPoints(out io.Writer, all []series) {
 	rows := [][]string{{"experiment", "workload", "system"}}
-	for _, minutes := range idleMinutes {
-		rows[0] = append(rows[0], fmt.Sprintf("idle %d min", minutes))
+	for _, s := range settings() {
+		rows[0] = append(rows[0], fmt.Sprintf("idle %d min, %d placeholders", s.idleMinutes, s.placeholderGPUs))
 	}
 	for _, s := range all {
 		for _, m := range s.cases {

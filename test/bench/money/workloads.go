@@ -21,18 +21,29 @@ type workload struct {
 	scarceNodes int
 	// skipsSmallNodes is set for the published workloads that were never run on nodes with one GPU.
 	skipsSmallNodes bool
+	// formerWaits has capmgr's mean waits in seconds by experiment, from when spare GPUs could take a fifth of any cluster.
+	formerWaits map[string]float64
+}
+
+// isSmall reports whether the workload belongs to a small team, which never needs more than 100 GPUs.
+func (w workload) isSmall() bool {
+	peak, _ := demandOf(w.jobs)
+	return peak <= 100
 }
 
 // published are the workloads of docs/reference/benchmarks.md. Each has a CSV file with its name.
 var published = []workload{
-	{name: "philly-oct", scarceNodes: 40},
-	{name: "philly-dec", scarceNodes: 40},
-	{name: "helios-may", scarceNodes: 40},
-	{name: "helios-aug", scarceNodes: 50, skipsSmallNodes: true},
-	{name: "pai", scarceNodes: 0, skipsSmallNodes: true},
+	{name: "team-a", scarceNodes: 3},
+	{name: "team-b", scarceNodes: 2},
+	{name: "team-c", scarceNodes: 3},
+	{name: "philly-oct", scarceNodes: 40, formerWaits: map[string]float64{"8-gpu": 49.1, "1-gpu": 79.7}},
+	{name: "philly-dec", scarceNodes: 40, formerWaits: map[string]float64{"8-gpu": 30.5, "1-gpu": 55.0}},
+	{name: "helios-may", scarceNodes: 40, formerWaits: map[string]float64{"8-gpu": 16.8, "1-gpu": 34.5}},
+	{name: "helios-aug", scarceNodes: 50, skipsSmallNodes: true, formerWaits: map[string]float64{"8-gpu": 7.5}},
+	{name: "pai", scarceNodes: 0, skipsSmallNodes: true, formerWaits: map[string]float64{"8-gpu": 10.5}},
 }
 
-// workloadJobs is the number of jobs in each published workload.
+// workloadJobs is the number of jobs in each of the large published workloads.
 const workloadJobs = 1200
 
 // readWorkloads returns the published workloads for the path of a folder, and the parts of a trace for the path of a file.
@@ -95,12 +106,18 @@ func cut(name string, jobs []replay.Job) (parts []workload) {
 // scarceNodesFor returns enough nodes with 8 GPUs for the largest gang, and for two thirds of the peak demand. The published workloads
 // get between 55 and 71 % of theirs.
 func scarceNodesFor(jobs []replay.Job) int {
+	peak, largest := demandOf(jobs)
+	return (max(largest, peak*2/3) + 7) / 8
+}
+
+// demandOf returns the most GPUs that the jobs use at once if none of them waits, and the GPUs of the largest gang.
+func demandOf(jobs []replay.Job) (peak, largest int) {
 	type change struct {
 		at   time.Duration
 		gpus int
 	}
 	var changes []change
-	demand, peak, largest := 0, 0, 0
+	demand := 0
 	for _, j := range jobs {
 		changes, largest = append(changes, change{j.Submit, j.GPUs}, change{j.Submit + j.Duration, -j.GPUs}), max(largest, j.GPUs)
 	}
@@ -109,5 +126,5 @@ func scarceNodesFor(jobs []replay.Job) int {
 		demand += c.gpus
 		peak = max(peak, demand)
 	}
-	return (max(largest, peak*2/3) + 7) / 8
+	return peak, largest
 }
