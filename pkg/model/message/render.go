@@ -29,6 +29,8 @@ func (t Text) render(r Reader) (out Text, hasGap bool) {
 			return t, false
 		}
 		return s.shown.render(r)
+	case *noted:
+		return s.text.render(r)
 	case *choice:
 		if out, hasGap = s.preferred.render(r); hasGap {
 			out = s.otherwise.For(r)
@@ -56,6 +58,8 @@ func (t Text) Capitalized() Text {
 			out.shown = s.shown.Capitalized()
 		}
 		return Text{full: out.shown.full, structure: out}
+	case *noted:
+		return s.text.Capitalized().WithNote(s.note)
 	case *choice:
 		return s.preferred.Capitalized().Or(s.otherwise.Capitalized())
 	case *sequence:
@@ -79,6 +83,8 @@ func (t Text) walk(visit func(piece string, named Object, endsClause bool)) {
 			return
 		}
 		s.shown.walk(visit)
+	case *noted:
+		s.text.walk(visit)
 	case *choice:
 		s.preferred.walk(visit)
 	case *sequence:

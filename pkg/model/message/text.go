@@ -27,7 +27,7 @@ type Text struct {
 	// compares the statuses of all waiting gangs.
 	full string
 
-	// structure is nil for plain text. Otherwise it is a *sequence, a *restricted or a *choice.
+	// structure is nil for plain text. Otherwise it is a *sequence, a *restricted, a *choice or a *noted.
 	structure any
 }
 

@@ -196,7 +196,7 @@ func missingPodsTexts(g *gang.Info) (t resultTexts) {
 	if g.Kind == "PodGroup" { // A PodGroup creates no pods itself.
 		creator = "workload that creates the pods"
 	}
-	t.message = message.Plain("some of its pods have not been created: " + podsText(g.Gang, func(group string) int {
+	t.message = message.Format("some of its pods have not been created: %s", uncreatedText(g.Gang, func(group string) int {
 		if g.NotCreated[group] == 0 {
 			return 0 // Its pods are not overdue if they only wait for others.
 		}

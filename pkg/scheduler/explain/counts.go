@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -56,11 +57,22 @@ func podsText(g *snapshot.Gang, count func(group string) int) string {
 	return strings.Join(texts, ", ")
 }
 
+// uncreatedText is like podsText for pods that have not been created.
+func uncreatedText(g *snapshot.Gang, count func(group string) int) message.Text {
+	text := message.Plain(podsText(g, count))
+	for _, grp := range g.Groups {
+		if n := count(grp.Name); n > 0 && grp.Min > 1 {
+			text = plan.Fact{Kind: plan.FactUncreatedPods, Of: grp.Name, Amount: int64(n), Total: int64(grp.Min)}.In(text)
+		}
+	}
+	return text
+}
+
 // fitText counts the pods that fit, in the first group that does not fit completely: "2 of 4 workers fit". It is empty if
 // only one pod was to be placed.
-func fitText(r *facts.Result) string {
+func fitText(r *facts.Result) message.Text {
 	if r.Item == nil || r.Nodes == nil || len(r.Item.Pods) <= 1 {
-		return ""
+		return message.Text{}
 	}
 	g, group := r.Item.Gang, r.Nodes.Pod.Group
 	one, several := nounOf(g.Gang, group)
@@ -72,9 +84,9 @@ func fitText(r *facts.Result) string {
 	}
 	total := countOf(r.Item.Pods, group)
 	if total == 1 {
-		return restFitsText(r) + "the " + one + " does not fit"
+		return message.Plain(restFitsText(r) + "the " + one + " does not fit")
 	}
-	return fmt.Sprintf("%d of %d %s fit", countOf(r.Item.Pods[:r.Fit], group), total, several)
+	return partText(plan.FactFittingPods, group, countOf(r.Item.Pods[:r.Fit], group), total, several+" fit")
 }
 
 // restFitsText begins a sentence about the only pod of a gang that does not fit: "all 3 workers fit, but ". It is empty unless all
@@ -96,8 +108,8 @@ func restFitsText(r *facts.Result) string {
 
 // partlyRunningText counts the running pods of each group that has waiting pods: "2 of 4 workers run, and the minimum is 1".
 func partlyRunningText(o *facts.Outcome) message.Text {
-	var texts []string
-	least := 0
+	var texts []message.Text
+	var least plan.Fact
 	for _, grp := range o.Groups {
 		bound := 0
 		for _, c := range o.Bind {
@@ -113,12 +125,13 @@ func partlyRunningText(o *facts.Outcome) message.Text {
 		}
 		if waiting > 0 {
 			_, several := nounOf(o.Gang, grp.Name)
-			texts, least = append(texts, fmt.Sprintf("%d of %d %s", running, running+waiting, several)), grp.Min
+			texts = append(texts, partText(plan.FactRunningPods, grp.Name, running, running+waiting, several))
+			least = plan.Fact{Kind: plan.FactMinimum, Of: grp.Name, Amount: int64(grp.Min)}
 		}
 	}
-	text := message.Plain(strings.Join(texts, " and ") + " run")
+	text := message.Format("%s run", message.Join(" and ", texts...))
 	if len(texts) == 1 {
-		text = message.Format("%s, and the minimum is %d", text, least)
+		text = least.In(message.Format("%s, and the minimum is %d", text, least.Amount))
 	}
 	return text
 }

@@ -49,27 +49,30 @@ func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) message.Text 
 
 // limitText says which limit of a queue is in the way. alone is true if the gang exceeds it without any other work.
 func limitText(l *queue.Exceeded, alone bool) message.Text {
-	d, amount, used := l.Resource, l.Resource.FormatAmount(l.Used), ""
+	d, amount, used := l.Resource, l.Resource.FormatAmount(l.Used), message.Text{}
 	if d == snapshot.CPU { // The limit may be printed in thousandths, so a bare number would be ambiguous.
 		amount = d.Format(l.Used)
 	}
+	use := plan.Fact{Kind: plan.FactUseOfLimit, Of: l.Queue.Name, Resource: d, Amount: l.Used}
 	switch {
 	case alone:
 	case l.Quota:
-		used = ", and already use " + amount
+		use.Kind = plan.FactUseOfQuota
+		used = use.In(message.Plain(", and already use " + amount))
 	default:
-		used = " and already uses " + amount
+		used = use.In(message.Plain(" and already uses " + amount))
 	}
-	return message.Format("it needs %s, but %s%s", d.Format(l.Requested), queueAllowanceText(l), used)
+	return message.Format("it needs %s, but %s%s", amountText(plan.FactGangRequest, "", d, l.Requested), queueAllowanceText(l), used)
 }
 
 // queueAllowanceText says how much the limit or the quota of a queue allows.
 func queueAllowanceText(l *queue.Exceeded) message.Text {
-	whose, allowed := message.Queue(l.Queue.Name), l.Resource.Format(l.Allowed)
+	whose := message.Queue(l.Queue.Name)
 	if l.Quota {
+		allowed := amountText(plan.FactQuota, l.Queue.Name, l.Resource, l.Allowed)
 		return message.Format("non-preemptible workloads may use at most the quota of %s, which is %s", whose, allowed)
 	}
-	return message.Format("%s is limited to %s", whose, allowed)
+	return message.Format("%s is limited to %s", whose, amountText(plan.FactLimit, l.Queue.Name, l.Resource, l.Allowed))
 }
 
 // exceededLimitText describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the
@@ -121,7 +124,8 @@ func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Tex
 	default:
 		used = fmt.Sprintf(" and already has %d", l.Used)
 	}
-	return message.Sentences(message.Format("it needs %s%s, but %s%s", more, otherNodesText(l), allowanceText(l), used), users)
+	text := message.Format("it needs %s%s, but %s%s", more, otherNodesText(l), allowanceText(l), used)
+	return message.Sentences(withLimitFacts(l, text), users)
 }
 
 // otherNodesText counts the nodes that the gang also needs from other node groups. It is empty if they make no difference.

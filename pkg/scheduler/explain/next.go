@@ -46,6 +46,9 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 	case plan.WaitingForPreemption:
 		return plainSteps("It starts when the capacity is free"+x.untilGivenUp(r.Placed), "")
 	case plan.WaitingForNodes:
+		if r.Purchase != nil {
+			return buyingText(r.Purchase), advice
+		}
 		return plainSteps(waitingForNodesSteps(r))
 	case plan.NoNodeFits:
 		return plainSteps(noNodeFitsSteps(r))
@@ -90,9 +93,6 @@ func plainSteps(action, advice string) (message.Text, message.Text) {
 }
 
 func waitingForNodesSteps(r *facts.Result) (action, advice string) {
-	if r.Purchase != nil {
-		return buyingText(r.Purchase), ""
-	}
 	if r.Progress != nil && r.Progress.NotAccepted {
 		advice = "Check that Cluster Autoscaler runs and processes ProvisioningRequests. " +
 			"The status of the CapacityRequest has the details"

@@ -3,7 +3,6 @@ package explain
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -22,8 +21,9 @@ type obstaclesKey struct {
 
 // wording has the words that depend on how many pods there are, and on how many of them fit.
 type wording struct {
-	needs string // This is "it needs" or "each needs".
-	free  string // This is the word for capacity that no pod uses.
+	needs string        // This is "it needs" or "each needs".
+	free  string        // This is the word for capacity that no pod uses.
+	fact  plan.FactKind // This says the same as free.
 }
 
 // obstacleTexts has the texts of a decision. Thousands of different pods may wait for the same reason.
@@ -58,14 +58,14 @@ func (x *Explainer) NodesText(r *facts.Result) message.Text {
 	if text, known := x.nodesTexts[key]; known {
 		return text
 	}
-	w, count := wording{needs: "it needs", free: "free"}, fitText(r)
+	w, count := wording{needs: "it needs", free: "free", fact: plan.FactFreeOnNode}, fitText(r)
 	if r.Fit > 0 { // The pods that fit would use the rest.
-		w.free = "left"
+		w.free, w.fact = "left", plan.FactLeftOnNode
 	}
-	if count != "" && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
+	if !count.IsZero() && countOf(r.Item.Pods, r.Nodes.Pod.Group) > 1 {
 		w.needs = "each needs"
 	}
-	text := followedBy(message.Plain(count), x.obstacleTexts.of(r.Nodes, w))
+	text := followedBy(count, x.obstacleTexts.of(r.Nodes, w))
 	x.nodesTexts[key] = text
 	return text
 }
@@ -95,8 +95,7 @@ func obstaclesText(d *placement.Diagnosis, w wording) message.Text {
 	case len(obstacles) == 1:
 		return onlyObstacleText(&obstacles[0], d.Pod.Request, w)
 	}
-	var needs []string
-	var texts []message.Text
+	var needs, texts []message.Text
 	others := 0
 	for k := range obstacles {
 		o := &obstacles[k]
@@ -105,7 +104,8 @@ func obstaclesText(d *placement.Diagnosis, w wording) message.Text {
 			continue
 		}
 		if isShortage(o) {
-			if need := o.Resource.Format(o.Resource.Of(d.Pod.Request)); !slices.Contains(needs, need) {
+			need := amountText(plan.FactPodRequest, "", o.Resource, o.Resource.Of(d.Pod.Request))
+			if !slices.ContainsFunc(needs, need.Equal) {
 				needs = append(needs, need)
 			}
 		}
@@ -115,7 +115,7 @@ func obstaclesText(d *placement.Diagnosis, w wording) message.Text {
 		texts = append(texts, message.Plain("there are other obstacles on "+plan.Count(others, "node")))
 	}
 	if len(needs) > 0 {
-		return message.Format("%s %s, but %s", w.needs, strings.Join(needs, " and "), message.List(texts...))
+		return message.Format("%s %s, but %s", w.needs, message.Join(" and ", needs...), message.List(texts...))
 	}
 	return message.List(texts...)
 }
@@ -130,14 +130,15 @@ func onlyObstacleText(o *placement.Obstacle, request snapshot.Resources, w wordi
 		return obstacleText(o, w.free)
 	}
 	d, nearest := o.Resource, aside(message.NodeName(o.Nearest))
-	need := w.needs + " " + d.Format(d.Of(request))
+	need := message.Format("%s %s", w.needs, amountText(plan.FactPodRequest, "", d, d.Of(request)))
 	switch {
 	case o.Kind == placement.TooSmall:
-		return message.Format("%s on one node, but the largest node%s has only %s", need, nearest, d.Format(o.Most))
+		return message.Format("%s on one node, but the largest node%s has only %s", need, nearest,
+			amountText(plan.FactSizeOfNode, o.Nearest, d, o.Most))
 	case o.Most == 0:
 		return message.Format("%s, but no node has any %s", need, w.free)
 	}
-	return message.Format("%s on one node, but the best node%s has only %s %s", need, nearest, d.Format(o.Most), w.free)
+	return message.Format("%s on one node, but the best node%s has only %s %s", need, nearest, amountText(w.fact, o.Nearest, d, o.Most), w.free)
 }
 
 // aside puts a name between commas, as in "the best node, gpu-1, has". If the name is hidden, so are the commas.
@@ -145,7 +146,7 @@ func aside(name message.Text) message.Text { return message.Format(", %s,", name
 
 // obstacleText describes an obstacle that concerns some of the nodes.
 func obstacleText(o *placement.Obstacle, free string) message.Text {
-	nodes, have, are := plan.Count(o.Nodes, "node"), "have", "are"
+	nodes, have, are := countText(plan.FactBlockedNodes, "", o.Nodes, "node"), "have", "are"
 	if o.Nodes == 1 {
 		have, are = "has", "is"
 	}

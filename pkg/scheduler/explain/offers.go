@@ -6,12 +6,13 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
 // buyingText describes a purchase, as in "capmgr is buying 2 x g5-xlarge for $2.01/h".
-func buyingText(p *scaling.Purchase) string {
+func buyingText(p *scaling.Purchase) message.Text {
 	var parts []message.Text
 	var price snapshot.Dollars
 	orders, _ := p.Orders()
@@ -20,9 +21,11 @@ func buyingText(p *scaling.Purchase) string {
 		if len(o.Group.Zones) > 0 {
 			part += " in " + o.Group.Zone
 		}
-		parts, price = append(parts, message.Plain(part)), price+o.Price
+		bought := plan.Fact{Kind: plan.FactBoughtNodes, Of: o.Group.Name, Amount: int64(o.Count)}
+		parts, price = append(parts, bought.In(message.Plain(part))), price+o.Price
 	}
-	return fmt.Sprintf("capmgr is buying %s for %s/h", message.List(parts...).String(), price)
+	text := message.Format("capmgr is buying %s for %s/h", message.List(parts...), price)
+	return plan.Fact{Kind: plan.FactPurchasePrice, Amount: int64(price)}.In(text)
 }
 
 // Unavailability says why no nodes of an offer can be launched. It is empty if they can.

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -64,5 +65,5 @@ func placeText(name string, place int) message.Text {
 	if place > maxPlaces {
 		return message.Format("At least %d other workloads of %s come first", maxPlaces, message.Queue(name))
 	}
-	return message.Format("It is %s in %s", ordinals[place], message.Queue(name))
+	return plan.Fact{Kind: plan.FactPlace, Amount: int64(place)}.In(message.Format("It is %s in %s", ordinals[place], message.Queue(name)))
 }

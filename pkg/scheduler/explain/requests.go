@@ -18,7 +18,7 @@ import (
 func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *facts.Result) (reason string, text message.Text) {
 	switch cause {
 	case facts.KeptWarm:
-		return "NodesUsable", message.Plain(usableText(p) + ", and kept warm")
+		return "NodesUsable", message.Format("%s, and kept warm", usableText(p))
 	case facts.GangRuns:
 		return "GangPlaced", message.Plain("the gang runs")
 	case facts.GangGone:
@@ -30,7 +30,7 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 	case facts.RestTaken:
 		return "NotNeeded", message.Plain("the rest of the gang no longer fits")
 	case facts.RestIsFreed:
-		return "NotNeeded", message.Plain(usableText(p) + ", and other pods make room for the rest of the gang")
+		return "NotNeeded", message.Format("%s, and other pods make room for the rest of the gang", usableText(p))
 	case facts.RestNotAdded:
 		return "NotNeeded", message.Format("%s has added no node for the rest of the gang", x.Snapshot.Autoscaler.Name)
 	case facts.NodesLost:
@@ -43,7 +43,7 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 	case facts.NodesDoNotFit:
 		return "NodeDidNotFit", message.Format("the purchased nodes are up, but the gang still does not fit: %s", x.NodesText(r))
 	}
-	return "NodesUsable", message.Plain(usableText(p))
+	return "NodesUsable", usableText(p)
 }
 
 // timedOutText says what was wrong with the nodes when their time was up. Later statuses quote it, when the nodes are gone.
@@ -60,14 +60,14 @@ func timedOutText(p *scaling.Progress) message.Text {
 }
 
 // usableText describes the progress of a purchase, as in "2 of 4 nodes are usable".
-func usableText(p *scaling.Progress) string {
+func usableText(p *scaling.Progress) message.Text {
 	switch {
 	case p.Requested != 1:
-		return fmt.Sprintf("%d of %d nodes are usable", p.Usable, p.Requested)
+		return partText(plan.FactUsableNodes, "", p.Usable, p.Requested, "nodes are usable")
 	case p.Complete():
-		return "its node is usable"
+		return message.Plain("its node is usable")
 	}
-	return "its node is not usable yet"
+	return message.Plain("its node is not usable yet")
 }
 
 // awaitedText says why a node that has registered is not usable, and until when its gang waits. It is empty if there is

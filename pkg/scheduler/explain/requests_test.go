@@ -12,7 +12,7 @@ func TestUsableText(t *testing.T) {
 		"its node is usable":         {Requested: 1, Usable: 1},
 		"2 of 4 nodes are usable":    {Requested: 4, Usable: 2},
 	} {
-		if got := usableText(&p); got != want {
+		if got := usableText(&p).String(); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

@@ -180,9 +180,9 @@ func victimsText(r *facts.Result) message.Text {
 	case pods == 1 && first.Kind == "Pod" && first.Name == r.Victims[0].Pods[0].Name:
 		return first.Ref().Mention()
 	case len(gangs) == 1:
-		return message.Format("%s of %s", plan.Count(pods, "pod"), first.Ref().Mention())
+		return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), first.Ref().Mention())
 	}
-	return message.Format("%s of %s", plan.Count(pods, "pod"), plan.Count(len(gangs), "workload"))
+	return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), plan.Count(len(gangs), "workload"))
 }
 
 // protectedText names work that would be evicted, and says what protects it until when.

@@ -27,7 +27,7 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	case waiting <= 0 && running == 1:
 		s.Message = message.Plain("its pod is scheduled")
 	case waiting <= 0:
-		s.Message = message.Format("its %d pods are scheduled", running)
+		s.Message = message.Format("its %s are scheduled", countText(plan.FactScheduledPods, "", running, "pod"))
 	case waiting == o.PlannedPods:
 		s.Message = partlyRunningText(o).Then("Capacity for the others is reserved until KubeRay creates them")
 	default:

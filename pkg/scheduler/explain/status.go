@@ -30,7 +30,8 @@ func (x *Explainer) outcomeStatus(o *facts.Outcome, g *gang.Info) plan.Status {
 		s.Reason, s.Message = plan.Preempted, message.Format("it is being evicted %s", e.Reason)
 		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
 			s.Reason = plan.Running
-			s.Message = message.Format("%d of its %s are being evicted %s", evicted, plan.Count(len(o.Running), "pod"), e.Reason)
+			s.Message = plan.Fact{Kind: plan.FactEvictedPods, Amount: int64(evicted), Total: int64(len(o.Running))}.
+				In(message.Format("%d of its %s are being evicted %s", evicted, plan.Count(len(o.Running), "pod"), e.Reason))
 		} else if e.Beneficiary != nil {
 			s.PreemptedFor = e.Beneficiary.Ref().Mention()
 		}
@@ -151,8 +152,9 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 		t.message = followedBy(t.message, choiceText(r))
 	}
 	if r.MaxGPUs > 0 {
+		most := plan.Fact{Kind: plan.FactMostGPUs, Amount: r.MaxGPUs}.In(message.Plain(snapshot.FormatMilli(r.MaxGPUs)))
 		t.message = followedBy(message.Format("it needs %s, but all nodes that may exist have only %s together",
-			snapshot.FormatGPUs(r.Item.Request.MilliGPU), snapshot.FormatMilli(r.MaxGPUs)), t.message)
+			amountText(plan.FactGangRequest, "", snapshot.GPU, r.Item.Request.MilliGPU), most), t.message)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
 		t.withOthers = x.Phrases.of(g.Queue).withOthers.sentences(t.message, x.othersText(r))
@@ -189,7 +191,7 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 		return message.Format("capmgr is evicting %s to make room for it", victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
 		return message.Format("it needs %s, and is waiting for evicted pods of %s to terminate",
-			r.Limit.Resource.Format(r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
+			amountText(plan.FactGangRequest, "", r.Limit.Resource, r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
 	case r.Terminating:
 		return limitText(r.Limit, false).Then("That includes pods that are terminating")
 	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:
@@ -197,9 +199,9 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Limit != nil:
 		return message.Sentences(limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))
 	case r.Progress != nil && r.Progress.NotAccepted:
-		return message.Plain(usableText(r.Progress)).Then("No autoscaler has accepted the request")
+		return usableText(r.Progress).Then("No autoscaler has accepted the request")
 	case r.Progress != nil:
-		return message.Sentences(message.Plain(usableText(r.Progress)), awaitedText(r.Progress))
+		return message.Sentences(usableText(r.Progress), awaitedText(r.Progress))
 	case r.Purchase != nil && r.Purchase.OwnNodes:
 		return message.Plain("new nodes are cheaper than keeping existing ones running")
 	case r.Purchase != nil:

@@ -2,9 +2,7 @@ package explain
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -15,7 +13,7 @@ import (
 
 // unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
 func (x *Explainer) unavailableText(r *facts.Result) message.Text {
-	u, fit := r.Unavailable, message.Plain(fitText(r))
+	u, fit := r.Unavailable, fitText(r)
 	if r.Item != nil && r.Item.Gang.SingleZone && snapshot.OneZone.Covers(u.Pod) { // That is why other zones do not help.
 		fit = followedBy(fit, message.Plain("its GPU pods must share a zone"))
 	}
@@ -82,11 +80,14 @@ func (x *Explainer) noGroupFitsText(r *facts.Result) message.Text {
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
 	}
+	pod := message.Plain(one)
 	if len(refusals) == 0 ||
 		slices.ContainsFunc(refusals, func(f scaling.Refusal) bool { return f.Resource != snapshot.NumDimensions }) {
-		one += fmt.Sprintf(" (%s)", r.Unavailable.Pod.Request)
+		request := r.Unavailable.Pod.Request
+		d := request.Dominant()
+		pod = plan.Fact{Kind: plan.FactPodRequest, Resource: d, Amount: d.Of(request)}.In(message.Format("%s (%s)", one, request))
 	}
-	return followedBy(message.Format("a %s fits no node group of its queue", one), refusalsText(refusals))
+	return followedBy(message.Format("a %s fits no node group of its queue", pod), refusalsText(refusals))
 }
 
 // refusals returns why each node group provides no nodes for the pods that do not fit. It skips the group except, which may be nil.
@@ -114,7 +115,7 @@ const maxRefusals = 3
 func refusalsText(refusals []scaling.Refusal) message.Text {
 	type reason struct {
 		text   message.Text
-		groups []string
+		groups []message.Text
 	}
 	var reasons []reason
 	for _, r := range refusals {
@@ -123,11 +124,11 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 		if k < 0 {
 			k, reasons = len(reasons), append(reasons, reason{text: text})
 		}
-		name := r.Offer.Group.Name
+		name := message.Plain(r.Offer.Group.Name)
 		if t := r.Offer.Template; t != nil && t.Allocatable.MilliGPU > 0 && r.Resource != snapshot.GPU {
-			name += fmt.Sprintf(" (%s)", snapshot.GPU.Format(t.Allocatable.MilliGPU))
+			name = message.Format("%s (%s)", name, amountText(plan.FactGPUsOfGroup, r.Offer.Group.Name, snapshot.GPU, t.Allocatable.MilliGPU))
 		}
-		reasons[k].groups = slices.Compact(append(reasons[k].groups, name)) // A group has an offer for each zone.
+		reasons[k].groups = slices.CompactFunc(append(reasons[k].groups, name), message.Text.Equal) // A group has an offer for each zone.
 	}
 	slices.SortStableFunc(reasons, func(a, b reason) int { return cmp.Compare(len(b.groups), len(a.groups)) })
 	var text message.Text
@@ -136,7 +137,7 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 		if len(r.groups) > 1 {
 			noun = "node groups"
 		}
-		text = followedBy(text, message.Format("%s %s cannot help: %s", noun, strings.Join(r.groups, ", "), r.text))
+		text = followedBy(text, message.Format("%s %s cannot help: %s", noun, message.Join(", ", r.groups...), r.text))
 	}
 	if len(reasons) > maxRefusals {
 		return text.Then("The other node groups cannot help either")

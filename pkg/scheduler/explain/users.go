@@ -90,11 +90,12 @@ func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // The quota limits only non-preemptible work.
 			continue
 		}
-		name := message.Plain("this workload")
+		name, key := message.Plain("this workload"), ""
 		if u.gang != g {
 			name = u.gang.Ref().Mention()
+			key = name.String()
 		}
-		uses = append(uses, message.Format("%s for %s", l.Resource.Format(u.used), name))
+		uses = append(uses, message.Format("%s for %s", amountText(plan.FactUseOfGang, key, l.Resource, u.used), name))
 		p := unprotected
 		if !l.Quota && (u.gang.Queue == g.Queue || u.gang.NonPreemptible) {
 			p = x.protectionFrom(u.gang, g, l.Resource)
@@ -152,6 +153,8 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
 		case scaling.MaxGPUsOfQueue:
 			uses = append(uses, message.Format("%s for %s", snapshot.GPU.Format(u.Used), name))
+		case scaling.MaxNodesOfGroup:
+			uses = append(uses, message.Format("%s for %s", countText(plan.FactNodesOfUser, l.Group.Name, int(u.Used), "node"), name))
 		default:
 			uses = append(uses, message.Format("%s for %s", plan.Count(int(u.Used), "node"), name))
 		}
