@@ -14,7 +14,7 @@
 //   - budgets.go and idle.go have the rules and checks for monthly budgets and idle policies.
 //   - slips.go has those for changes to Queues and PriorityClasses.
 //   - judge.go and decision.go have the properties.
-//   - statuses.go checks the numbers in statuses, with the phrases of podphrases.go, queuephrases.go and nodephrases.go.
+//   - statuses.go checks the numbers in statuses, with the checks in podfacts.go, queuefacts.go and nodefacts.go.
 //   - shortcuts.go is the one check that runs the decision itself: once more, without its caches and classes.
 //
 // A violation is meant to be a fault of capmgr, so where the documentation leaves room, the reference demands less. It

@@ -63,6 +63,9 @@ type role struct {
 
 func (g *gang) String() string { return strings.ToLower(g.kind) + "/" + g.name }
 
+// key identifies a gang across plans, in the form of snapshot.ObjectRef.String.
+func (g *gang) key() string { return strings.ToLower(g.kind) + "/" + g.namespace + "/" + g.name }
+
 func (g *gang) is(ref snapshot.ObjectRef) bool {
 	return ref.Kind == g.kind && ref.Namespace == g.namespace && ref.Name == g.name
 }

@@ -89,8 +89,6 @@ type Judge struct {
 	displaced map[string]bool
 	// situations counts the plans by their reasons and the kinds of their steps.
 	situations map[string]uint
-	// matches has the phrases in each status text that has occurred.
-	matches map[string][]match
 }
 
 // violated records a violation, unless the same one is known already.

@@ -22,6 +22,15 @@ func (c *cluster) usage(q *queuev2.Queue, pods []*pod) (used amount) {
 func limitOf(r queuev2.QueueResource) float64 { return r.Limit }
 func quotaOf(r queuev2.QueueResource) float64 { return r.Quota }
 
+// boundsOf returns the limits or the quotas of a queue. Unlimited ones are negative.
+func boundsOf(q *queuev2.Queue, bound func(queuev2.QueueResource) float64) amount {
+	r := q.Spec.Resources
+	if r == nil {
+		return amount{}
+	}
+	return amount{cpu: int64(bound(r.CPU)), memory: int64(bound(r.Memory) * 1e6), gpu: int64(bound(r.GPU) * wholeGPU)}
+}
+
 // staysWithin reports whether a queue can use more resources without exceeding its limit or quota. A resource that is not requested does
 // not count, even if the queue already exceeds its bound for that resource.
 func staysWithin(q *queuev2.Queue, bound func(queuev2.QueueResource) float64, used, more amount) bool {

@@ -2,98 +2,95 @@ package reference
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
-// nodePhrases are the phrases about nodes, purchases and scaling limits.
-var nodePhrases = []phrase{
-	newPhrase("the size of a node group", `node group <name> may have at most <n> nodes?(?: and already has <n><users>)?`, func(s statement) {
-		g := s.world.Groups[s.words[1]]
-		least, most := s.total(oneNode, g)
-		isOneOf(s, 2, s.maxNodes(g), s.configuredMax(g))
-		isUseBetween(s, 3, least, most)
-		for _, s.words = range userOfNodes.FindAllStringSubmatch(s.words[4], -1) {
-			isBetween(s, 1, 1, most)
-		}
-	}),
-	newPhrase("the size of the cluster", `the cluster may have at most <n> purchased nodes?(?: and already has <n>)?`, func(s statement) {
-		least, most := s.total(oneNode, s.groups()...)
-		isOneOf(s, 1, *s.world.Config.Limits.MaxNodes)
-		isUseBetween(s, 2, least, most)
-	}),
-	newPhrase("the cost of the cluster", `the cluster may spend at most \$<n>/h(?: and already spends \$<n>/h)?`, func(s statement) {
-		least, most := s.total(priceOf, s.groups()...)
-		for _, g := range s.groups() {
-			for _, i := range g.Instances {
-				if i.Reservation != "" && !i.Terminating { // It is paid for anyway.
-					least -= priceOf(g)
-				}
-			}
-		}
-		isOneOf(s, 1, float64(s.world.Config.Limits.MaxHourlyCost.Micros())/1e6)
-		isUseBetween(s, 2, least, most)
-	}),
-	newPhrase("the purchased GPUs", `queue <name> may use at most <n> GPUs? of purchased nodes(?: and already uses <n>)?`, func(s statement) {
-		_, most := s.total(gpusOf, s.groups()...)
-		isUseBetween(s, 3, s.purchasedGPUs(s.words[1]), most)
-		var limits []int32
-		for _, l := range s.scalingLimits(s.gang) {
-			if l.MaxGPUs != nil {
-				limits = append(limits, *l.MaxGPUs)
-			}
-		}
-		isOneOf(s, 2, limits...)
-	}),
-	newPhrase("the GPUs of a node group", `<name> \(<n> GPUs?\)(?:,| cannot help)`, func(s statement) {
-		if g := s.world.Groups[s.words[1]]; g != nil {
-			isOneOf(s, 2, gpusOf(g))
-		}
-	}),
-	newPhrase("the GPUs of a node", `the largest node, <name>, has only <n> GPU`, func(s statement) {
-		isOneOf(s, 2, s.node(s.words[1]).capacity.in("GPU"))
-	}),
-	newPhrase("the nodes that are needed", `needs <n> more nodes?(?: with <n> GPUs?)?`, func(s statement) {
-		isBetween(s, 1, 1, max(len(s.gang.wanted()), len(s.gang.minimum())))
-		var gpus []float64
-		for _, g := range s.groups() {
-			gpus = append(gpus, gpusOf(g))
-		}
-		isOneOf(s, 2, gpus...)
-	}),
-	newPhrase("the free GPUs of a node", `the best node, <name>, has only <n> GPUs? (free|left)`, checkFree),
-	newPhrase("the nodes with an obstacle", `<n> nodes? (?:has|have|cannot|is ruled|are ruled) `, func(s statement) {
-		isBetween(s, 1, 1, len(s.nodes))
-	}),
-	newPhrase("the GPUs that may exist", `all nodes that may exist have only <n>`, checkMostGPUs),
-	newPhrase("the usable nodes", `<n> of <n> nodes are usable`, checkUsable),
-	newPhrase("a purchase", `is buying (.*?) for \$<n>/h`, checkBuying),
+// This file checks the facts about nodes, purchases and scaling limits.
+
+func checkNodesOfGroup(s statement) {
+	g := s.world.Groups[s.Of]
+	least, most := s.total(oneNode, g)
+	isOneOf(s, s.Total, s.maxNodes(g), s.configuredMax(g))
+	isUseBetween(s, least, most)
 }
 
-var userOfNodes = newPhrase("", `<n> nodes? for `, nil).pattern
+func checkNodesOfUser(s statement) {
+	_, most := s.total(oneNode, s.world.Groups[s.Of])
+	isBetween(s, s.Amount, 1, most)
+}
 
-// isUseBetween is like isBetween for the use of a limit, which a status may leave out.
-func isUseBetween(s statement, k int, least, most float64) {
-	if s.words[k] != "" {
-		isBetween(s, k, least, most)
+func checkNodesOfCluster(s statement) {
+	least, most := s.total(oneNode, s.groups()...)
+	isOneOf(s, s.Total, *s.world.Config.Limits.MaxNodes)
+	isUseBetween(s, least, most)
+}
+
+func checkCostOfCluster(s statement) {
+	least, most := s.total(priceOf, s.groups()...)
+	for _, g := range s.groups() {
+		for _, i := range g.Instances {
+			if i.Reservation != "" && !i.Terminating { // It is paid for anyway.
+				least -= priceOf(g)
+			}
+		}
+	}
+	isOneOf(s, s.Total, s.world.Config.Limits.MaxHourlyCost.Micros())
+	isUseBetween(s, least, most)
+}
+
+func checkPurchasedGPUs(s statement) {
+	_, most := s.total(gpusOf, s.groups()...)
+	isUseBetween(s, s.purchasedGPUs(s.Of), most)
+	var limits []int32
+	for _, l := range s.scalingLimits(s.gang) {
+		if l.MaxGPUs != nil {
+			limits = append(limits, *l.MaxGPUs*wholeGPU)
+		}
+	}
+	isOneOf(s, s.Total, limits...)
+}
+
+func checkGPUsOfGroup(s statement)  { isOneOf(s, s.Amount, gpusOf(s.world.Groups[s.Of])) }
+func checkBlockedNodes(s statement) { isBetween(s, s.Amount, 1, len(s.nodes)) }
+
+func checkNeededNodes(s statement) {
+	isBetween(s, s.Amount, 1, max(len(s.gang.wanted()), len(s.gang.minimum())))
+}
+
+// checkSizeOfNode accepts the size with or without what the node's own pods use.
+func checkSizeOfNode(s statement) {
+	n := s.node(s.Of)
+	own := slices.DeleteFunc(slices.Clone(s.running), func(p *pod) bool { return p.node != n || !s.world.BelongsToNode(p.object) })
+	size := n.capacity.of(s.Resource)
+	isOneOf(s, s.Amount, size, size-sum(own).of(s.Resource))
+}
+
+// isUseBetween is like isBetween for the use of a limit, which a status leaves out if it is 0.
+func isUseBetween(s statement, least, most int64) {
+	if s.Amount != 0 {
+		isBetween(s, s.Amount, least, most)
 	}
 }
 
-func oneNode(*simulate.Group) float64   { return 1 }
-func gpusOf(g *simulate.Group) float64  { return float64(g.Shape.GPUs) }
-func priceOf(g *simulate.Group) float64 { return g.PricePerHour }
+func oneNode(*simulate.Group) int64  { return 1 }
+func gpusOf(g *simulate.Group) int64 { return g.Shape.GPUs * wholeGPU }
+
+// priceOf returns the hourly price of a node in millionths of a dollar.
+func priceOf(g *simulate.Group) int64 { return int64(math.Round(g.PricePerHour * 1e6)) }
 
 // total adds up a value over the nodes of some groups. The sum changes during the decision, so it returns a lower and an upper bound.
-func (d *decision) total(of func(*simulate.Group) float64, groups ...*simulate.Group) (least, most float64) {
+func (d *decision) total(of func(*simulate.Group) int64, groups ...*simulate.Group) (least, most int64) {
 	for _, g := range groups {
 		for _, i := range g.Instances {
 			if most += of(g); !i.Terminating {
 				least += of(g)
 			}
 		}
-		most += float64(d.ordered(g)) * of(g)
+		most += int64(d.ordered(g)) * of(g)
 	}
 	return least, most
 }
@@ -105,9 +102,9 @@ func (d *decision) ordered(g *simulate.Group) (nodes int) {
 			r, _ := step.(plan.CreateCapacityRequest)
 			return r.Gang == status.Gang
 		})
-		for _, words := range purchasePart.FindAllStringSubmatch(status.Paragraph().String(), -1) {
-			if words[2] == g.Name && !isMade { // The purchase waits for the result of another one.
-				nodes += number(words[1], 0)
+		for _, part := range factsOf(status, plan.FactBoughtNodes) {
+			if part.Of == g.Name && !isMade { // The purchase waits for the result of another one.
+				nodes += int(part.Amount)
 			}
 		}
 	}
@@ -136,45 +133,45 @@ func (d *decision) ordered(g *simulate.Group) (nodes int) {
 }
 
 // purchasedGPUs returns how many GPUs a queue's pods use on the nodes of node groups, not counting pods that are being evicted.
-func (d *decision) purchasedGPUs(queue string) (gpus float64) {
+func (d *decision) purchasedGPUs(queue string) (gpus int64) {
 	for _, p := range without(d.running, d.leaving) {
 		if p.role != nil && p.node.group != nil && d.isBelow(p.role.gang, queue) {
-			gpus += p.needs.in("GPU")
+			gpus += p.needs.gpu
 		}
 	}
 	return gpus
 }
 
-func checkFree(s statement) {
-	n := s.node(s.words[1])
-	most := n.capacity.in("GPU") - sum(slices.DeleteFunc(without(s.running, s.leaving), func(p *pod) bool { return p.node != n })).in("GPU")
-	least := most - s.terminating.in("GPU")
+func checkFreeOnNode(s statement) {
+	n := s.node(s.Of)
+	most := n.capacity.of(s.Resource) - sum(slices.DeleteFunc(without(s.running, s.leaving), func(p *pod) bool { return p.node != n })).of(s.Resource)
+	least := most - s.terminating.of(s.Resource)
 	for _, g := range s.gangs {
 		low, high := s.useOf(g)
-		least -= high.in("GPU") - low.in("GPU")
+		least -= high.of(s.Resource) - low.of(s.Resource)
 	}
-	if s.words[3] == "left" { // The gang's pods that do fit have taken some of the GPUs.
+	if s.Kind == plan.FactLeftOnNode { // The gang's pods that do fit have taken some of it.
 		least = 0
 	}
-	isBetween(s, 2, least, most)
+	isBetween(s, s.Amount, least, most)
 }
 
 func checkMostGPUs(s statement) {
-	var gpus float64
+	var gpus int64
 	for _, g := range s.groups() {
-		gpus += gpusOf(g) * float64(max(s.configuredMax(g), len(g.Instances)))
+		gpus += gpusOf(g) * int64(max(s.configuredMax(g), len(g.Instances)))
 	}
 	for _, n := range s.nodes {
 		if n.group == nil {
-			gpus += n.capacity.in("GPU")
+			gpus += n.capacity.gpu
 		}
 	}
-	isOneOf(s, 1, gpus)
+	isOneOf(s, s.Amount, gpus)
 }
 
-// checkUsable checks the numbers of usable and requested nodes against a gang's open requests. The status of a running gang may leave out
+// checkUsableNodes checks the numbers of usable and requested nodes against a gang's open requests. The status of a running gang may leave out
 // requests that are complete, because its next pod is waiting for the other requests.
-func checkUsable(s statement) {
+func checkUsableNodes(s statement) {
 	usable, requested, complete := 0, 0, 0
 	for _, r := range s.world.OpenRequests() {
 		if r.Namespace != s.gang.namespace || r.Spec.Gang.Kind != s.gang.kind || r.Spec.Gang.Name != s.gang.name || s.fails(r.Name) {
@@ -193,8 +190,8 @@ func checkUsable(s statement) {
 			complete += has
 		}
 	}
-	isBetween(s, 1, usable-complete, usable)
-	isOneOf(s, 2, requested-usable+int(s.number(1)))
+	isBetween(s, s.Amount, usable-complete, usable)
+	isOneOf(s, s.Total, requested-usable+int(s.Amount))
 }
 
 // fails reports whether the plan gives up a request, whose nodes the gang then no longer waits for.
@@ -205,20 +202,25 @@ func (d *decision) fails(request string) bool {
 	})
 }
 
-var purchasePart = newPhrase("", `<n> x <name>`, nil).pattern
-
-// checkBuying compares the nodes in a status with the nodes that the plan requests. They may differ if the purchase is waiting for the
-// result of another purchase.
-func checkBuying(s statement) {
-	stated, price, reserved := map[string]int{}, 0.0, 0.0
-	for _, words := range purchasePart.FindAllStringSubmatch(s.words[1], -1) {
-		g, nodes := s.world.Groups[words[2]], number(words[1], 0)
-		stated[g.Name] += nodes
-		if price += float64(nodes) * g.PricePerHour; len(g.Reservations) > 0 {
-			reserved += float64(nodes) * g.PricePerHour
+func checkPurchasePrice(s statement) {
+	var price, reserved int64
+	for _, part := range factsOf(s.status, plan.FactBoughtNodes) {
+		g := s.world.Groups[part.Of]
+		price += part.Amount * priceOf(g)
+		if len(g.Reservations) > 0 {
+			reserved += part.Amount * priceOf(g)
 		}
 	}
-	isBetween(s, 2, price-reserved, price)
+	isBetween(s, s.Amount, price-reserved, price)
+}
+
+// checkBoughtNodes compares the nodes in a status with the nodes that the plan requests. They may differ if the purchase is waiting for the
+// result of another purchase.
+func checkBoughtNodes(s statement) {
+	stated := map[string]int{}
+	for _, part := range factsOf(s.status, plan.FactBoughtNodes) {
+		stated[part.Of] += int(part.Amount)
+	}
 	requested := map[string]int{}
 	for _, step := range s.plan.Steps {
 		if r, _ := step.(plan.CreateCapacityRequest); s.gang.is(r.Gang) {

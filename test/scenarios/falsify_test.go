@@ -19,7 +19,7 @@ import (
 // statedNumber matches the numbers in a sentence, but not those in names and times.
 var statedNumber = regexp.MustCompile(`(?:^|[ $])(\d+)(?:$|[ ,;)]|\.)`)
 
-// TestReferenceFindsEachWrongNumber also fails if a status is reworded so that the reference no longer reads it.
+// TestReferenceFindsEachWrongNumber also fails if a status states a number that is not among its facts.
 func TestReferenceFindsEachWrongNumber(t *testing.T) {
 	elastic := strings.Replace(gpuJob("new", "small", 3, ""), `min-member: "3"`, `min-member: "1"`, 1)
 	for name, c := range map[string]struct{ first, second, events string }{
@@ -38,23 +38,34 @@ func TestReferenceFindsEachWrongNumber(t *testing.T) {
 			p := s.world.Decide()
 			k := slices.IndexFunc(p.Statuses, func(s *plan.Status) bool { return s.Gang.Name == "new" })
 			status := *p.Statuses[k]
-			text := status.Paragraph().String()
-			isAccepted := func(text string) bool {
+			text, facts := status.Paragraph().String(), status.Facts()
+			isAccepted := func(facts []plan.Fact) bool {
 				status.Message, status.NextAction, status.Advice = message.Plain(text), message.Text{}, message.Text{}
+				for _, f := range facts {
+					status.Message = f.In(status.Message)
+				}
 				p.Statuses[k], s.judge.Violations = &status, nil
 				if err := s.judge.CheckStatuses(p); err != nil {
 					t.Fatal(err)
 				}
 				return len(s.violations()) == 0
 			}
-			numbers := statedNumber.FindAllStringSubmatchIndex(text, -1)
-			if !isAccepted(text) || len(numbers) == 0 {
-				t.Fatalf("%q should have numbers, and all of them right: %v", text, s.violations())
+			if !isAccepted(facts) || len(facts) == 0 {
+				t.Fatalf("%q should have facts, and all of them right: %v", text, s.violations())
 			}
-			for _, at := range numbers {
-				n, _ := strconv.Atoi(text[at[2]:at[3]])
-				if wrong := text[:at[2]] + strconv.Itoa(n+10) + text[at[3]:]; isAccepted(wrong) {
-					t.Errorf("the reference accepts %d in %q", n+10, wrong)
+			var known []int64
+			for at, f := range facts {
+				known = append(known, f.Amount, f.Total, f.Amount/1000, f.Amount/1e6)
+				wrongAmount, wrongTotal := slices.Clone(facts), slices.Clone(facts)
+				wrongAmount[at].Amount += 10
+				wrongTotal[at].Total += 10
+				if isAccepted(wrongAmount) || (f.Total > 0 && isAccepted(wrongTotal)) {
+					t.Errorf("the reference accepts a wrong number for %s in %q", f.Kind, text)
+				}
+			}
+			for _, match := range statedNumber.FindAllStringSubmatch(text, -1) {
+				if n, _ := strconv.ParseInt(match[1], 10, 64); !slices.Contains(known, n) {
+					t.Errorf("the %d in %q is not among the facts %v", n, text, facts)
 				}
 			}
 		})
@@ -65,10 +76,10 @@ func TestReferenceFindsAWrongPlaceInTheQueue(t *testing.T) {
 	waiting := gpuJob("one", "small", 1, "") + "---\n" + gpuJob("two", "small", 1, "")
 	s := judged(t, "create first\nrun\ncreate second", gpuJob("running", "small", 1, ""), waiting)
 	p := s.world.Decide()
-	for place, want := range map[string][]string{"second": nil, "third": {"a status is wrong about the place in the queue"}} {
-		p.Statuses[2].NextAction, s.judge.Violations = message.Plain(place+" in queue small"), nil
+	for place, want := range map[int64][]string{2: nil, 3: {"a status is wrong about the place in the queue"}} {
+		p.Statuses[2].NextAction, s.judge.Violations = plan.Fact{Kind: plan.FactPlace, Amount: place}.In(message.Plain("It waits")), nil
 		if err := s.judge.CheckStatuses(p); err != nil || !slices.Equal(rulesOf(s.violations()), want) {
-			t.Errorf("for %s, got %v and error %v, want %q", place, s.violations(), err, want)
+			t.Errorf("for place %d, got %v and error %v, want %q", place, s.violations(), err, want)
 		}
 	}
 }

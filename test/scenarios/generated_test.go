@@ -8,7 +8,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -25,8 +24,8 @@ var (
 	shrinkEach    = flag.Int("generated.shrink", 1, "how many of the clusters that break the same rule are shrunk and printed")
 )
 
-// clustersWithAllPhrases is how many of the first clusters it takes for each phrase that the reference knows to occur.
-const clustersWithAllPhrases = 400
+// clustersWithAllFacts is how many of the first clusters it takes for each kind of fact that the reference knows to occur.
+const clustersWithAllFacts = 400
 
 // compared and notCompared add up the fields of the same names of all judges.
 var compared, notCompared atomic.Int64
@@ -75,11 +74,11 @@ func TestGeneratedClusters(t *testing.T) {
 	t.Cleanup(func() {
 		rates.report(judged.Load())
 		t.Logf("%d plans were compared with a decision without shortcuts, and %d had run out of budget", compared.Load(), notCompared.Load())
-		if judged.Load() >= clustersWithAllPhrases && notCompared.Load()*20 > compared.Load() {
+		if judged.Load() >= clustersWithAllFacts && notCompared.Load()*20 > compared.Load() {
 			t.Error("too many searches in these small clusters run out of budget")
 		}
-		if unseen := reference.UnseenPhrases(); len(unseen) > 0 && *generatedFrom == 1 && judged.Load() >= clustersWithAllPhrases {
-			t.Errorf("no status has these phrases any more, so adapt them in test/reference:\n%s", strings.Join(unseen, "\n"))
+		if unseen := reference.UnseenFacts(); len(unseen) > 0 && *generatedFrom == 1 && judged.Load() >= clustersWithAllFacts {
+			t.Errorf("no status states these facts any more: %q", unseen)
 		}
 	})
 	for seed := *generatedFrom; seed < *generatedFrom+*generatedRuns; seed++ {
