@@ -73,6 +73,7 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	defer cancel()
 	e.resizer.notePlan()
 	e.cache.RecordReservations(p.ReservedFor())
+	e.cache.RecordPromises(p.Promises)
 	e.cache.RecordReadmitted(p.Readmitted)
 	e.cache.RecordAutoscalerWaits(p.AutoscalerWaits)
 	e.cache.RecordRemedies(p.Remedies)

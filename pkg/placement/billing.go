@@ -31,10 +31,24 @@ func (n *Node) expense() expense {
 // RunsAnyway reports whether a node keeps running even if it gets no new work.
 func (n *Node) RunsAnyway() bool { return n.expense() != keptAlive }
 
-// RunsOnlyFor reports whether a node could be terminated if it had not got a pod.
-func (n *Node) RunsOnlyFor(p *snapshot.Pod) bool {
-	gpus := p.RequestOn(n.Node).MilliGPU
-	return n.bucket.isBilled && gpus > 0 && n.free.MilliGPU+gpus == n.Allocatable.MilliGPU
+// RunningOnlyFor returns the nodes that could be terminated if it were not for some placements.
+func (m *Model) RunningOnlyFor(placed []snapshot.PlannedChange) (nodes []*Node) {
+	used := map[*snapshot.Node]snapshot.Resources{}
+	keepsNode := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !p.Terminating }
+	for _, c := range placed {
+		used[c.Node] = used[c.Node].Add(c.Pod.RequestOn(c.Node))
+	}
+	for _, c := range placed {
+		own, isFirst := used[c.Node]
+		if !isFirst {
+			continue
+		}
+		delete(used, c.Node)
+		if n := m.Find(c.Node); n.bucket.isBilled && n.free.Add(own) == n.Node.Free() && !slices.ContainsFunc(n.Pods, keepsNode) {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
 }
 
 // isBilled reports whether the nodes of a bucket could be terminated to save money.

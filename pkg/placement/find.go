@@ -38,6 +38,9 @@ type candidate struct {
 
 // find returns the best node for a pod, or nil if the pod fits no node.
 func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
+	if n := s.Pinned[p]; n != nil {
+		return m.findPinned(p, n, s)
+	}
 	if p.Sharing.Count > 0 {
 		if n, err := m.findSharing(p, s); n != nil || err != nil {
 			return n, err
@@ -74,6 +77,18 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 		return best.Node, nil
 	}
 	return m.findTerminating(p, s, best, refused)
+}
+
+// findPinned returns the node that a pod is pinned to if the pod fits there, and nil otherwise.
+func (m *Model) findPinned(p *snapshot.Pod, n *Node, s *Search) (found *Node, err error) {
+	soon := s.UpTo >= Terminating
+	if n.Availability <= s.UpTo && !s.excludesBucket(p, n) && n.suffices(p, p.RequestOn(n.Node), soon) {
+		var reason string
+		if reason, err = m.fits(p, n, s, soon); reason == "" && err == nil {
+			found = n
+		}
+	}
+	return found, err
 }
 
 // findTerminating looks for a node that a pod fits once the terminating pods are gone, and returns it if it is better than the best

@@ -61,11 +61,11 @@ func (p *placer) placeOnBest(pods []*snapshot.Pod, s *Search) bool {
 	if p.fail(err) || fullest == nil {
 		return false
 	}
-	n := fullest
-	if !p.search.isThorough && p.placesByEnd(s) {
+	n, hasChoice := fullest, !p.search.isThorough && s.Pinned[pods[0]] == nil
+	if hasChoice && p.placesByEnd(s) {
 		n = p.cheapest(pods, s, n)
 	}
-	if !p.search.isThorough && p.chooser != nil {
+	if hasChoice && p.chooser != nil {
 		n = p.preferred(pods[0], s, n)
 	}
 	p.isContested = p.isContested || n != fullest && !allAlike(p.pods) // The preference may be in the way of a later pod.

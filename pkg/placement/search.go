@@ -16,6 +16,8 @@ type Search struct {
 	Accept func(*Node) bool
 	// Admit is like Accept, but may tell the subgroups of the pods apart.
 	Admit func(*snapshot.Pod, *Node) bool
+	// Pinned has the only node that each of some pods may use. The other pods are not restricted.
+	Pinned map[*snapshot.Pod]*Node
 	// Gang is the gang that may use capacity which is reserved for it, or backfill what is reserved for others.
 	Gang *gang.Info
 

@@ -1,7 +1,9 @@
 package scheduler
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -29,35 +31,24 @@ func (d *decision) pushAhead(o *facts.Outcome) {
 	}
 }
 
-// holdAhead holds the nodes that were bought ahead for a gang's elastic units. The units will get these nodes once they are usable, so
-// other gangs must not count on the nodes, or on that part of the queue's limit.
-func (d *decision) holdAhead(o *facts.Outcome) {
-	for item := d.nextAhead(o, 0); item != nil; item = d.nextAhead(o, item.Unit.Order+1) {
-		d.scheduleAhead(item, d.awaitOwn)
-	}
-}
-
 // scheduleAhead holds capacity for an elastic unit of a gang that is still waiting for nodes, and reports whether it found any. Nothing is
 // bound or evicted for the unit until the minimum runs.
-func (d *decision) scheduleAhead(item *queue.Item, strategies ...strategy) bool {
+func (d *decision) scheduleAhead(item *queue.Item, within scope) bool {
 	if !d.isPermitted(item) {
 		return false
 	}
-	result := d.try(item, facts.Result{}, strategies...)
+	result := d.take(item, within)
 	if result.Holds {
 		d.recordUnit(d.outcome(item.Gang), item.Unit, result)
 	}
 	return result.Holds
 }
 
-// buyAhead buys nodes for an elastic unit of a gang that is still waiting for nodes. It buys nothing if a purchase or the autoscaler has
+// scopeAhead returns the ways of an elastic unit whose gang is still waiting for nodes. It buys nothing if a purchase or the autoscaler has
 // already failed the gang, because the minimum may then never start.
-func (d *decision) buyAhead(item *queue.Item) facts.Result {
-	if d.market == nil { // The autoscaler has to know about the units that fit as well.
-		return d.awaitAnyNode(item)
+func (d *decision) scopeAhead(g *gang.Info) scope {
+	mayBuy := !d.hasFailedPurchase(g, d.now) && d.autoscalerWaits.Of(g, nil).Timeouts == 0
+	return func(w way) bool {
+		return w.asksAutoscaler || w == way{upTo: placement.Booting} || (mayBuy && w == way{upTo: placement.Purchased})
 	}
-	if d.hasFailedPurchase(item.Gang, d.now) || d.autoscalerWaits.Of(item.Gang, nil).Timeouts > 0 {
-		return facts.Result{}
-	}
-	return d.buy(item)
 }

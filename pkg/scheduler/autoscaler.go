@@ -15,11 +15,11 @@ import (
 // The cluster's own autoscaler adds the nodes that capmgr does not buy. It is asked in the same way as for the provider unschedulable-pods,
 // by marking pods as unschedulable. But its nodes have no template, so the pods that need them stay without a place in the model.
 
-// awaitAutoscaler is the strategy for an item with pods for which the autoscaler has to add nodes. It holds capacity for the item's other
+// awaitAutoscaler is the way of an item with pods for which the autoscaler has to add nodes. It holds capacity for the item's other
 // pods, and buys their nodes at the same time. It fails if those pods have no way to start, so that the autoscaler adds no node in vain.
 func (d *decision) awaitAutoscaler(item *queue.Item) facts.Result {
 	own, theirs := d.divide(item)
-	if len(theirs) == 0 || !d.mayAskAutoscaler(item) {
+	if len(theirs) == 0 {
 		return facts.Result{}
 	}
 	wait, checkpoint, evictions := d.autoscalerWaits.Of(item.Gang, item.Unit), d.journal.Checkpoint(), len(d.evictions)
@@ -72,21 +72,12 @@ func (d *decision) isForAutoscaler(p *snapshot.Pod) bool {
 	return scaling.IsForAutoscaler(d.snapshot, d.nodes, p)
 }
 
-// mayAskAutoscaler reports whether an item may cause new nodes now. The same rules apply as for a purchase.
-func (d *decision) mayAskAutoscaler(item *queue.Item) bool {
-	g := item.Gang
-	if d.autoscalerWaits.Of(g, item.Unit).TimedOut || d.queues.Exceeded(g, item.Request, queue.AllocatedAndLeaving) != nil {
-		return false
-	}
-	return d.budgets.Spent(g.Queue) == nil || d.continuesWork(g, item.Unit)
-}
-
 // needsNoAutoscaler reports whether all pods of an item have a place on nodes that exist, are booting, or are bought for its own pods. It
 // changes nothing.
 func (d *decision) needsNoAutoscaler(item, own *queue.Item, theirs []*snapshot.Pod) bool {
 	checkpoint := d.journal.Checkpoint()
 	defer d.journal.Rollback(checkpoint)
-	if d.awaitAnyNode(item).Holds {
+	if d.fits(item, placement.Booting) {
 		return true
 	}
 	// If the pods fit on free capacity, the autoscaler would add nothing for them. They have to take it, even from their own workers.
@@ -95,25 +86,24 @@ func (d *decision) needsNoAutoscaler(item, own *queue.Item, theirs []*snapshot.P
 	}
 	d.journal.Rollback(checkpoint)
 	rest := &queue.Item{Gang: item.Gang, Pods: theirs}
-	return d.findWay(own).Holds && d.place(rest, placement.Search{UpTo: placement.Purchased}, plan.WaitingForNodes).Holds
+	return d.findWay(own).Holds && d.place(rest, placement.Search{UpTo: placement.Purchased}).Holds
 }
 
-// findWay finds capacity for a part of an item. Unlike try, it charges nothing, because that is done for the whole item.
+// findWay finds capacity for a part of an item. Unlike take, it charges nothing, because that is done for the whole item.
 func (d *decision) findWay(part *queue.Item) facts.Result {
-	if free := d.place(part, placement.Search{}, plan.Running); free.Holds {
-		return free
+	if len(part.Pods) == 0 {
+		return facts.Result{Reason: plan.Running, Holds: true}
 	}
-	if d.purchases[part.Gang.ID] != nil && part.Unit == nil {
-		return d.holdForPurchase(part)
+	within, progress := simple, d.purchases[part.Gang.ID]
+	hasBought := progress != nil && part.Unit == nil
+	if hasBought {
+		within = d.scopeOf(purchased, part)
 	}
-	for _, find := range []strategy{d.awaitTerminating, d.evictUnused(placement.Terminating), d.awaitBooting, d.buy, d.evict, d.buyToEvict} {
-		checkpoint := d.journal.Checkpoint()
-		if found := find(part); found.Holds {
-			return found
-		}
-		d.journal.Rollback(checkpoint)
+	found := d.cheapest(part, func(w way) bool { return onlyFree(w) || (within(w) && !w.asksAutoscaler) }, facts.Result{})
+	if hasBought && found.Reason == plan.WaitingForNodes && found.Purchase == nil {
+		found.Progress = progress
 	}
-	return facts.Result{}
+	return found
 }
 
 // placeOnUsable places as many pods as fit on free capacity, and returns the others. Expected pods come last, because the autoscaler does
@@ -135,13 +125,13 @@ func (d *decision) placeOnUsable(item *queue.Item, pods []*snapshot.Pod) (unplac
 // startOnPurchase places an item whose purchased nodes are usable. If these nodes have done their part and only the autoscaler's are
 // missing, it changes nothing and reports that the item awaits the rest.
 func (d *decision) startOnPurchase(item *queue.Item) (result facts.Result, awaitsRest bool) {
-	result = d.try(item, facts.Result{}, d.useFree)
+	result = d.take(item, func(w way) bool { return w.upTo == placement.Free })
 	own, theirs := d.divide(item)
 	if result.Holds || len(theirs) == 0 || item.Unit != nil || !d.fitsNow(own) {
 		return result, false
 	}
 	checkpoint := d.journal.Checkpoint()
-	found := d.try(item, facts.Result{}, d.awaitAutoscaler)
+	found := d.take(item, func(w way) bool { return w.asksAutoscaler })
 	if found.Reason == plan.Running {
 		return found, false
 	}
@@ -176,23 +166,4 @@ func (d *decision) autoscalerTimeout(item *queue.Item) *facts.Autoscaler {
 		return &facts.Autoscaler{Wait: wait}
 	}
 	return nil
-}
-
-// awaitsAutoscalerFirst reports whether non-preemptible pods ask the autoscaler before they evict. They do if they need no GPUs. Such nodes
-// come quickly, and since quotas for CPUs are rarely set, a priority alone would let any such pod stop a whole gang.
-func awaitsAutoscalerFirst(item *queue.Item) bool {
-	return item.Gang.NonPreemptible && !item.Gang.HasPreemptionDelay && item.Request.MilliGPU == 0
-}
-
-// evictIfOverdue evicts for an item that has waited for the autoscaler for long enough: beyond a timeout, or for the preemptionDelay of its
-// queue.
-func (d *decision) evictIfOverdue(item *queue.Item) facts.Result {
-	if len(d.snapshot.Autoscaler.Waits) == 0 {
-		return facts.Result{}
-	}
-	wait, delay := d.autoscalerWaits.Of(item.Gang, item.Unit), d.preemptionDelay(item.Gang)
-	if wait.Timeouts > 0 || (delay > 0 && !wait.IsNew && d.hasPassed(wait.Since.Add(delay))) {
-		return d.evict(item)
-	}
-	return facts.Result{}
 }

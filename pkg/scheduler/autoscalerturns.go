@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -20,23 +19,6 @@ func (d *decision) expectsNodes(g *gang.Info, u *gang.Unit) bool {
 	}
 	wait := d.autoscalerWaits.Of(g, u)
 	return !wait.IsNew && !wait.HasFailed()
-}
-
-// keepAwaiting is the strategy for a claim to the nodes that the autoscaler was asked for.
-func (d *decision) keepAwaiting(item *queue.Item) facts.Result {
-	if item.Unit != nil || !d.expectsNodes(item.Gang, nil) {
-		return facts.Result{}
-	}
-	return d.awaitAutoscaler(item)
-}
-
-// waysBeforeAutoscaler returns the strategies by which an item may start although the autoscaler has been asked for it.
-func (d *decision) waysBeforeAutoscaler(item *queue.Item) []strategy {
-	evict := d.evictIfOverdue
-	if d.evictsFirst(item.Gang) && !awaitsAutoscalerFirst(item) {
-		evict = d.evict
-	}
-	return []strategy{d.useFree, d.awaitTerminating, d.evictUnused(placement.Terminating), evict}
 }
 
 // putOff moves the turn of an item behind all others. The other groups of its gang go on in the meantime.
@@ -60,9 +42,11 @@ func (d *decision) retryAutoscaler() {
 			replaceOpen(o, item.Unit, item.Unit)
 			d.pushNextUnit(o)
 		}
-		d.scheduleQueues(func(*facts.Result) bool { return false })
+		d.scheduleQueues(nothing)
 	}
 }
 
 // asksAgain reports whether a result waits for an autoscaler that has failed these pods before.
 func asksAgain(r *facts.Result) bool { return r.AwaitsAutoscaler() && r.Autoscaler.HasFailed() }
+
+func nothing(*facts.Result) bool { return false }

@@ -1,10 +1,10 @@
 package scheduler
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -14,6 +14,20 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
+
+// settleBelowMinimum handles the gangs that still lack pods of their minimum after all turns.
+func (d *decision) settleBelowMinimum() {
+	var below []*facts.Outcome
+	for _, o := range d.outcomes {
+		if !o.BelowMinimumSince.IsZero() {
+			below = append(below, o)
+		}
+	}
+	slices.SortFunc(below, func(a, b *facts.Outcome) int { return cmp.Compare(a.ID, b.ID) })
+	for _, o := range below {
+		d.stopBelowMinimum(o)
+	}
+}
 
 // stopBelowMinimum decides what happens to a gang that runs with fewer pods than its minimum and finds no capacity for the missing pods. A
 // gang that has never had its minimum cannot be doing any work, so it is stopped. Any other gang keeps running, unless it can restart
@@ -45,40 +59,14 @@ func (d *decision) regainMinimum(o *facts.Outcome) bool {
 	if !lacksCapacity(o) || d.outOfBudget() {
 		return false
 	}
-	item, strategies := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}, []strategy{d.evictOwnElastic}
-	if o.Restartable && d.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil {
-		strategies = append(strategies, d.awaitTerminating, d.evictUnused(placement.Terminating), d.evict)
-	}
-	result := d.try(item, facts.Result{}, strategies...)
+	item := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}
+	looksAgain := o.Restartable && d.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil
+	result := d.take(item, func(w way) bool { return w.shrinks || (looksAgain && onUsableNodes(w)) })
 	if result.Holds {
 		d.separateEquivalents([]facts.Result{result})
 		d.record(item, result)
 	}
 	return result.Holds
-}
-
-// evictOwnElastic places the missing pods of a gang's minimum on the capacity of its own elastic pods.
-func (d *decision) evictOwnElastic(item *queue.Item) facts.Result {
-	before := d.victims.Evicted
-	victims := d.preemption.EvictElastic(item.Gang)
-	if len(victims) == 0 || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
-		return facts.Result{}
-	}
-	found := d.awaitTerminating(item)
-	if !found.Holds {
-		return found
-	}
-	victims, err := d.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
-	if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
-		return facts.Result{} // The next decision tries again.
-	}
-	evictions := len(d.evictions)
-	d.journal.Record(func() { d.evictions = d.evictions[:evictions] })
-	for _, v := range victims {
-		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
-	}
-	found.Victims = victims
-	return found
 }
 
 // lacksCapacity reports whether nothing but capacity keeps a gang from getting its missing pods.
@@ -122,16 +110,14 @@ func (d *decision) replace(o *facts.Outcome) {
 	if o.NonPreemptible || o.LacksQuota || d.outOfBudget() {
 		return
 	}
-	checkpoint, unschedulable, before := d.journal.Checkpoint(), d.unschedulable, d.victims.Evicted
+	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
 	victim := d.preemption.EvictGang(o.Info)
 	if victim == nil {
 		return
 	}
-	d.unschedulable = map[podSet]facts.Result{}
 	started := d.startInPlace(victim)
 	if started == nil || d.evictsTooMany(before) {
 		d.journal.Rollback(checkpoint)
-		d.unschedulable = unschedulable
 		return
 	}
 	d.separateEquivalents(started)
@@ -145,27 +131,6 @@ func (d *decision) replace(o *facts.Outcome) {
 	d.evictions = append(d.evictions, e)
 }
 
-// separateEquivalents must be called before gangs that could not be scheduled get capacity after all. The gangs that were skipped because
-// they are equal to one of them keep its earlier result.
-func (d *decision) separateEquivalents(started []facts.Result) {
-	starts := func(g *gang.Info) bool {
-		return slices.ContainsFunc(started, func(r facts.Result) bool { return r.Item.Gang == g })
-	}
-	for k := range d.equivalents {
-		e := &d.equivalents[k]
-		e.items = slices.DeleteFunc(slices.Clone(e.items), func(item *queue.Item) bool { return starts(item.Gang) })
-		if len(e.items) > 0 && starts(e.to) {
-			next, result := e.items[0], d.outcomes[e.to].Result
-			result.Item = next
-			d.outcome(next.Gang).Result = result
-			if d.outcomes[e.to].Purchase != nil {
-				d.purchaseOf(next.Gang) // The status asks the purchase why each node group cannot help.
-			}
-			e.to, e.items = next.Gang, e.items[1:]
-		}
-	}
-}
-
 // startInPlace places the waiting gangs that can start once a victim is gone. It returns nil if together they use less than the victim
 // does, measured in the victim's dominant resource.
 func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result) {
@@ -177,12 +142,7 @@ func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result)
 		if o != nil && o.Result.Holds || !g.MayPreempt || g.LacksQuota || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
 			continue
 		}
-		var result facts.Result
-		if d.queues.Exceeded(g, item.Request, queue.Allocated) == nil {
-			result = d.try(item, facts.Result{}, func(item *queue.Item) facts.Result {
-				return d.place(item, placement.Search{UpTo: placement.Terminating}, plan.WaitingForPreemption)
-			})
-		}
+		result := d.take(item, func(w way) bool { return w == way{upTo: placement.Terminating} })
 		if !result.Holds {
 			d.popEquivalent(item)
 			continue

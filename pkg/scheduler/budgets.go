@@ -112,7 +112,7 @@ func (d *decision) isUnderWay(item *queue.Item, found *facts.Result) bool {
 	}
 	return found.Purchase == nil && (found.Progress != nil || slices.ContainsFunc(found.Placed, func(c snapshot.PlannedChange) bool {
 		n := d.nodes.Find(c.Node)
-		return n != nil && d.boughtFor(g, n)
+		return n != nil && d.boughtFor(g, n.Node)
 	}))
 }
 

@@ -7,32 +7,55 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // buy places an item's pods on new nodes that are bought for them, together with any existing and booting nodes.
-func (d *decision) buy(item *queue.Item) facts.Result {
+func (d *decision) buy(item *queue.Item, w way) facts.Result {
 	if d.failed[item.Gang.ID] { // The back-off for the failed purchase only shows up in the next snapshot.
 		return facts.Result{Reason: plan.BackingOff, Cause: facts.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
 	if d.outOfBudget() {
 		return facts.Result{}
 	}
-	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil {
+	// A gang that restarts counts against the limit itself until its new nodes are usable.
+	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil && item.Gang.RestartOf == nil {
 		return d.awaitLimit(item, limit)
 	}
-	if progress := d.purchases[item.Gang.ID]; progress != nil && d.hasUnusedNodeFor(item) {
+	if w.unshared {
+		return d.buyUnshared(item)
+	}
+	if d.hasUnusedNodeFor(item) {
+		progress := d.purchases[item.Gang.ID]
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 	}
 	return d.addToPurchase(item)
+}
+
+// buyUnshared buys nodes for an item alone.
+func (d *decision) buyUnshared(item *queue.Item) facts.Result {
+	o := d.outcome(item.Gang)
+	before := o.Purchase
+	d.journal.Record(func() { o.Purchase = before })
+	o.Purchase = d.newPurchase(item.Gang)
+	o.Purchase.OwnNodes = true
+	found := d.buy(item, way{upTo: placement.Purchased})
+	if found.Purchase == nil {
+		return facts.Result{}
+	}
+	return found
 }
 
 // hasUnusedNodeFor reports whether the item's gang has already bought a node that has none of its pods yet and that may suit the item. Not
 // everything is known about a node before it registers, so the pods may only appear not to fit there. They wait for that node, because
 // otherwise every decision would buy another one.
 func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
+	if d.purchases[item.Gang.ID] == nil {
+		return false
+	}
 	unused, known := d.unusedNodes[item.Gang.ID]
 	if !known {
 		unused = d.groupsWithUnusedNodes(item.Gang)
@@ -45,7 +68,7 @@ func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
 
 // groupsWithUnusedNodes returns the node groups in which a gang has bought a node that has none of the gang's pods yet.
 func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeGroup) {
-	nodes := d.nodesOf(g, d.nodes.Changes)
+	nodes := d.nodesOf(g, d.nodes.PlacedSince(0, g.ID))
 	for _, b := range d.snapshot.CapacityRequests {
 		if b.Gang != g.ID {
 			continue
@@ -89,8 +112,6 @@ func (d *decision) addToPurchase(item *queue.Item) facts.Result {
 		return failure(err)
 	case unavailable != nil:
 		return d.awaitCloud(unavailable)
-	case d.spoilsExchange(item.Gang):
-		return facts.Result{Provisional: true}
 	}
 	return d.awaitPurchase(item)
 }
@@ -107,6 +128,9 @@ func (d *decision) awaitCloud(u *scaling.Unavailable) facts.Result {
 
 // awaitPurchase returns the result for an item whose pods were placed as part of their gang's purchase.
 func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
+	if d.spoilsExchange(item.Gang) {
+		return facts.Result{}
+	}
 	purchase := d.purchaseOf(item.Gang)
 	orders, ready := purchase.Orders()
 	if len(orders) == 0 { // The pods fit on the nodes that this decision buys for other gangs.
@@ -151,4 +175,29 @@ func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 		return plan.BackingOff
 	}
 	return plan.NoMatchingNodeGroup
+}
+
+// completePurchase is for a minimum whose booting nodes are no longer enough, for example because it has grown. It places the pods that
+// fit, and buys nodes for the others unless the way is partial.
+func (d *decision) completePurchase(item *queue.Item, w way) facts.Result {
+	rest := *item
+	rest.Pods = slices.Clone(item.Pods)
+	for _, search := range []placement.Search{{Pinned: d.promised, AnyDomain: true}, {}} {
+		search.UpTo, search.Gang = placement.Booting, item.Gang
+		rest.Pods = slices.DeleteFunc(rest.Pods, func(p *snapshot.Pod) (ok bool) {
+			if search.Pinned == nil || search.Pinned[p] != nil {
+				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, search)
+			}
+			return ok
+		})
+	}
+	if w.partial || len(rest.Pods) == 0 {
+		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
+	}
+	w.promised = false
+	found := d.attempt(&rest, w, nil)
+	if found.Purchase == nil {
+		return facts.Result{}
+	}
+	return found
 }

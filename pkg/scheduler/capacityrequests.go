@@ -14,11 +14,9 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// settleRequests decides what happens to the nodes that were bought in earlier cycles. A gang whose nodes are all usable starts right away,
-// before other gangs can take any additional capacity that it needs. A request that has lost nodes, has timed out or is no longer needed is
-// ended, which frees its nodes for the gangs that are scheduled afterwards.
-func (d *decision) settleRequests() {
-	var complete []*snapshot.CapacityRequest
+// settleRequests ends the requests that have lost nodes, have timed out or are no longer needed, which frees their nodes for other gangs.
+// It returns the requests whose nodes are all usable, the most urgent first.
+func (d *decision) settleRequests() (complete []*snapshot.CapacityRequest) {
 	for _, b := range d.snapshot.CapacityRequests {
 		progress := scaling.ProgressOf(d.snapshot, b)
 		g := d.gangs[b.Gang]
@@ -55,23 +53,7 @@ func (d *decision) settleRequests() {
 	slices.SortStableFunc(complete, func(a, b *snapshot.CapacityRequest) int {
 		return cmp.Compare(priorityOf(d.gangs[b.Gang]), priorityOf(d.gangs[a.Gang]))
 	})
-	// Reserve the nodes of all complete requests first, so that no gang takes the nodes that were bought for another one.
-	reserved := map[*snapshot.CapacityRequest][]*placement.Node{}
-	for _, b := range complete {
-		if g := d.gangs[b.Gang]; g != nil && !b.Warm {
-			reserved[b] = d.reserveBoughtNodes(g)
-		}
-	}
-	defer d.unplace(d.placeholdersOfIncomplete(complete))
-	var kept []*placement.Node
-	for _, b := range complete {
-		if d.usePurchase(b); d.purchases[b.Gang] != nil { // The gang keeps waiting, so the next gang must not take its nodes either.
-			kept = append(kept, reserved[b]...)
-		} else {
-			d.nodes.Unreserve(reserved[b]...)
-		}
-	}
-	d.nodes.Unreserve(kept...)
+	return complete
 }
 
 func priorityOf(g *gang.Info) int32 {
@@ -134,9 +116,13 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		return
 	}
 	d.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
+	if !result.Holds && d.purchases[g.ID] == nil {
+		d.liftGang(g)
+	}
 	switch {
 	case result.Holds:
 		d.record(item, result)
+		d.keepPromise(g, purchased)
 	case runs:
 		d.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		return
@@ -147,10 +133,7 @@ func (d *decision) usePurchase(b *snapshot.CapacityRequest) {
 		return
 	}
 	for item := range d.itemsOf(g) {
-		if d.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
-			continue
-		}
-		if result := d.try(item, facts.Result{}, d.useOwn); result.Holds {
+		if result := d.take(item, func(w way) bool { return w == way{promised: true} }); result.Holds {
 			d.record(item, result)
 		}
 	}
@@ -203,7 +186,7 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Res
 // getsRoom reports whether an item fits on the existing nodes once other pods have terminated or have been evicted. It changes nothing.
 func (d *decision) getsRoom(item *queue.Item) bool {
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	return d.try(item, facts.Result{}, d.awaitTerminating, d.evictUnused(placement.Terminating), d.evict).Holds
+	return d.take(item, onUsableNodes).Holds
 }
 
 // maxUnluckyPurchases is how many purchases a gang may make before each further one that does not let it start counts as a failure. The
@@ -222,71 +205,10 @@ func (d *decision) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 	})
 }
 
-// useOwn places pods on the usable nodes that were bought for their gang.
-func (d *decision) useOwn(item *queue.Item) facts.Result {
-	return d.place(item, placement.Search{Accept: func(n *placement.Node) bool { return d.boughtFor(item.Gang, n) }}, plan.Running)
-}
-
-// holdForPurchase holds the capacity that a gang needs while it waits for the rest of its nodes. It prefers the gang's own nodes, and also
-// holds other capacity if they are not enough. If the gang has grown since its purchase, it buys the additional nodes.
-func (d *decision) holdForPurchase(item *queue.Item) facts.Result {
-	progress := d.purchases[item.Gang.ID]
-	waits := facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
-	anywhere := placement.Search{UpTo: placement.Booting, Gang: item.Gang}
-	// Whether the nodes share a topology domain is known only when all of them have registered.
-	own := placement.Search{UpTo: placement.Booting, Gang: item.Gang, AnyDomain: true}
-	own.Accept = func(n *placement.Node) bool { return d.boughtFor(item.Gang, n) }
-
-	checkpoint, rest := d.journal.Checkpoint(), *item
-	if d.hasBoughtForRestart(item.Gang) {
-		d.outcome(item.Gang).AwaitsRestart = !d.place(item, anywhere, plan.WaitingForNodes).Holds
-		d.journal.Rollback(checkpoint)
-	}
-	// placeEach places the pods one by one, and leaves the pods that do not fit in rest. Each pod tries the nodes that were bought for the
-	// gang first, unless it is a pod without GPUs in a gang that needs GPUs.
-	placeEach := func() {
-		rest.Pods = slices.DeleteFunc(slices.Clone(item.Pods), func(p *snapshot.Pod) bool {
-			ok := false
-			if p.Request.MilliGPU > 0 || item.Request.MilliGPU == 0 {
-				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, own)
-			}
-			if !ok && p.Request.MilliGPU > 0 {
-				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, leavingFreeGPUs)
-			}
-			if !ok {
-				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, anywhere)
-			}
-			return ok
-		})
-	}
-	if placeEach(); len(rest.Pods) == 0 {
-		return waits
-	}
-	d.journal.Rollback(checkpoint)
-	// The pods may still fit if they are placed together, which lets the search backtrack.
-	if d.place(item, anywhere, plan.WaitingForNodes).Holds {
-		return waits
-	}
-	placeEach()
-	if more := d.firstOf(d.evictUnused(placement.Purchased), d.buy)(&rest); more.Holds && more.Purchase != nil {
-		return more
-	}
-	d.journal.Rollback(checkpoint)
-	// The gang may have counted on victims. Nodes that it can only use without them must not look idle in the meantime.
-	if d.mayStopWork(item) {
-		if later := d.awaitToEvict(item); later.Holds {
-			return later
-		}
-		d.journal.Rollback(checkpoint)
-	}
-	placeEach()
-	return waits
-}
-
 // boughtFor reports whether a node was bought for a gang.
-func (d *decision) boughtFor(g *gang.Info, n *placement.Node) bool {
+func (d *decision) boughtFor(g *gang.Info, n *snapshot.Node) bool {
 	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
-		return b.Gang == g.ID && isOfRequest(n.Node, b)
+		return b.Gang == g.ID && isOfRequest(n, b)
 	})
 }
 
@@ -298,12 +220,12 @@ func isOfRequest(n *snapshot.Node, b *snapshot.CapacityRequest) bool {
 // reserveBoughtNodes reserves the nodes that were bought for a gang, and returns them.
 func (d *decision) reserveBoughtNodes(g *gang.Info) (reserved []*placement.Node) {
 	for _, n := range d.snapshot.Nodes {
-		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && d.boughtFor(g, node) {
+		if node := d.nodes.ByName[n.Name]; node != nil && node.Reservation == nil && d.boughtFor(g, node.Node) {
 			reserved = append(reserved, node)
 		}
 	}
 	for _, node := range d.nodes.Upcoming {
-		if node.Reservation == nil && d.boughtFor(g, node) {
+		if node.Reservation == nil && d.boughtFor(g, node.Node) {
 			reserved = append(reserved, node)
 		}
 	}
@@ -324,19 +246,31 @@ func (d *decision) startEarly(o *facts.Outcome, item *queue.Item) {
 	checkpoint := d.journal.Checkpoint()
 	d.unplace(o.Result.Placed)
 	d.queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
-	strategies := []strategy{d.useFree}
-	if progress == nil {
-		strategies = d.waysBeforeAutoscaler(item)
-	} else if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(progress.Since.Add(delay)) {
-		strategies = append(strategies, d.evict)
-	}
 	spent := d.nodes.Spent
-	result := d.try(item, facts.Result{}, strategies...)
-	if result.Holds && (result.Victims != nil || progress == nil || !d.waitsForOwnNodes(item, progress, d.nodes.Spent-spent)) {
+	result := d.take(item, d.scopeOfEarlyStart(item, progress))
+	mayPreferOwnNodes := result.Victims == nil && progress != nil
+	if result.Holds && (!mayPreferOwnNodes || !d.waitsForUnshared(item, progress, d.nodes.Spent-spent)) {
 		d.record(item, result)
 		return
 	}
 	d.journal.Rollback(checkpoint)
+}
+
+// scopeOfEarlyStart returns the ways of an item that waits for a purchase or, if progress is nil, for the autoscaler.
+func (d *decision) scopeOfEarlyStart(item *queue.Item, progress *scaling.Progress) scope {
+	if progress == nil {
+		return func(w way) bool { return onUsableNodes(w) && (!w.stopsWork() || d.evictsBeforeAutoscaler(item)) }
+	}
+	if delay := d.preemptionDelay(item.Gang); delay > 0 && d.hasPassed(progress.Since.Add(delay)) {
+		return onUsableNodes
+	}
+	return onlyFree
+}
+
+// waitsForUnshared reports whether a gang should keep waiting for the nodes that were bought for it, instead of starting on free capacity
+// that would cost the given amount. It waits for at most twice the expected boot time.
+func (d *decision) waitsForUnshared(item *queue.Item, progress *scaling.Progress, dollars float64) bool {
+	return mayWaitForUnshared(item) && d.unsharedNodesCostLess(item, dollars) && !d.hasPassed(progress.ETA.Add(progress.ETA.Sub(progress.Since)))
 }
 
 // updateRequest adds a step that sets a condition on a CapacityRequest. result gives the details for the causes that have any, and is nil

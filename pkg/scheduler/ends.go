@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -46,7 +45,7 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 func (d *decision) placedSoon(item *queue.Item) spareCapacity {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	changes := len(d.nodes.Changes)
-	if !d.place(item, placement.Search{UpTo: placement.Terminating}, plan.WaitingForPreemption).Holds {
+	if !d.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
 		return nil
 	}
 	return d.spare(changes, (*placement.Node).FreeSoon)

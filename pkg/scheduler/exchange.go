@@ -17,34 +17,32 @@ import (
 // exchanged in three steps. evictForRoom evicts the work, makeRoom terminates the nodes when they are empty, and the gang buys its own. In
 // the meantime, holdRoom keeps the victims from coming back to their old nodes.
 
-// evictForRoom returns the strategy that empties nodes which count against a limit. Finished and idle gangs give way first.
-func (d *decision) evictForRoom(limit *scaling.ExceededLimit) strategy {
-	return func(item *queue.Item) facts.Result {
-		g := item.Gang
-		// Whether a monthly budget allows a gang with a declared runtime is known only when the gang has its nodes.
-		if item.Request.MilliGPU == 0 || g.ExpectedRuntime > 0 && len(d.budgets.Of(g.Queue)) > 0 || !d.mayStopWork(item) {
-			return facts.Result{}
-		}
-		before := d.victims.Evicted
-		victims := d.preemption.Vacate(preemptorOf(item, placement.Search{}),
-			func(n *snapshot.Node) bool {
-				return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && d.market.MayGiveWay(n)
-			},
-			func(v *preempt.Victim) bool {
-				return limit.Queue == "" || slices.Contains(d.queues.Path(v.Gang.Queue), limit.Queue)
-			})
-		if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
-			return facts.Result{}
-		}
-		return d.useVacated(item, victims)
+// evictForRoom empties nodes that count against a limit.
+func (d *decision) evictForRoom(item *queue.Item, limit *scaling.ExceededLimit) facts.Result {
+	g := item.Gang
+	// Whether a monthly budget allows a gang with a declared runtime is known only when the gang has its nodes.
+	if item.Request.MilliGPU == 0 || (g.ExpectedRuntime > 0 && len(d.budgets.Of(g.Queue)) > 0) {
+		return facts.Result{}
 	}
+	before := d.victims.Evicted
+	victims := d.preemption.Vacate(preemptorOf(item, placement.Search{}),
+		func(n *snapshot.Node) bool {
+			return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && d.market.MayGiveWay(n)
+		},
+		func(v *preempt.Victim) bool {
+			return limit.Queue == "" || slices.Contains(d.queues.Path(v.Gang.Queue), limit.Queue)
+		})
+	if victims = d.neededForRoom(item, victims); len(victims) == 0 || d.evictsTooMany(before) {
+		return facts.Result{}
+	}
+	return d.useVacated(item, victims)
 }
 
 // useVacated holds the nodes that some victims leave empty. If these nodes suit the item after all, this is an eviction like any other.
 func (d *decision) useVacated(item *queue.Item, victims []*preempt.Victim) facts.Result {
 	var placed *queue.Item
 	var err error
-	if d.awaitTerminating(item).Holds {
+	if d.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
 		placed = item
 		victims, err = d.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
 	} else {

@@ -39,19 +39,18 @@ func (d *decision) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts
 	for _, h := range holders {
 		d.giveWay(h)
 	}
-	var placeholders []snapshot.PlannedChange
 	for _, h := range holders { // The nodes that were bought for a holder stay its own.
-		placeholders = append(placeholders, d.placeholdersOfGang(h.Info)...)
+		if d.buyers[h.ID] {
+			minimum, elastic := d.waitingPods(h.Info)
+			d.putOnBoughtNodes(h.Info, minimum, elastic)
+		}
 	}
-	unschedulable := d.unschedulable
-	d.unschedulable = map[podSet]facts.Result{}
 	second := d.schedule(item)
 	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
-		d.unplace(placeholders)
 		return second, holders
 	}
 	d.journal.Rollback(checkpoint)
-	if d.unschedulable = unschedulable; !first.Holds {
+	if !first.Holds {
 		return first, nil
 	}
 	return d.schedule(item), nil
@@ -105,14 +104,13 @@ func heldBy(o *facts.Outcome) snapshot.Resources {
 
 // giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.
 func (d *decision) giveWay(o *facts.Outcome) {
-	d.unplace(d.nodes.PlacedSince(0, o.ID))
+	d.revoke(o.Info)
 	d.queues.Use(o.Info, heldBy(o).Times(-1), snapshot.Resources{})
-	outcome, holds, scheduled := *o, d.holds, d.scheduled[o.ID]
-	d.journal.Record(func() { *o, d.holds, d.scheduled[o.ID] = outcome, holds, scheduled })
+	outcome, scheduled := *o, d.scheduled[o.ID]
+	d.journal.Record(func() { *o, d.scheduled[o.ID] = outcome, scheduled })
 
 	*o = d.newOutcome(o.Info)
 	o.GaveWay, o.Reservation, o.StartsAfter = true, outcome.Reservation, outcome.StartsAfter
-	d.holds = slices.DeleteFunc(slices.Clone(holds), func(h hold) bool { return h.item.Gang == o.Info })
 	d.scheduled[o.ID] = false
 }
 
@@ -123,6 +121,7 @@ func (d *decision) reschedule(o *facts.Outcome) {
 	} else if o.HasMinimum {
 		d.pushNextUnit(o)
 	}
+	d.liftGang(o.Info)
 	if !o.HasMinimum && !o.Result.Holds {
 		d.queues.Push(d.nextItem(o.Info))
 	}

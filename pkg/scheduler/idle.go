@@ -32,18 +32,6 @@ func (d *decision) idlePolicyOf(g *gang.Info) snapshot.IdlePolicy {
 	return d.queues.Of(g.Queue).IdlePolicy
 }
 
-// suspensionOfIdle returns the step that suspends an idle gang for another gang. The pods are not evicted, so that the executor can still
-// leave the gang alone if it has received work in the meantime.
-func suspensionOfIdle(e facts.Eviction) plan.Suspend {
-	return plan.Suspend{
-		Gang:        e.Gang.Ref(),
-		Object:      e.Gang.Ray.Suspendable,
-		Mode:        snapshot.SuspendedIdle,
-		Beneficiary: e.Beneficiary.Ref(),
-		Reason:      e.Reason,
-	}
-}
-
 // withoutIdleWorkers lowers a worker group's grant to its minimum if the queue's policy reclaims idle GPUs even when nobody is waiting for
 // them. The grant may be nil. Groups that Ray's autoscaler manages are left alone, because it removes idle workers by itself.
 func (d *decision) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *scaling.Grant) *scaling.Grant {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -18,7 +19,10 @@ func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 		return nil
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())
-	if result := d.try(item, facts.Result{}, d.useFree, d.addToPurchase); !result.Holds {
+	freeOrNew := func(w way) bool { return onlyFree(w) || w == way{upTo: placement.Purchased} }
+	unlimited := &queue.Item{Gang: item.Gang, Pods: item.Pods, Unit: item.Unit} // Without a request, it exceeds no limit of its queue.
+	if result := d.cheapest(unlimited, freeOrNew, facts.Result{}); !result.Holds {
+		result.Item = item
 		return &result
 	}
 	return nil

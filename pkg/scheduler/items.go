@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -68,15 +69,14 @@ func (d *decision) isPermitted(item *queue.Item) bool {
 }
 
 // itemForPurchase returns the item for which a gang's nodes were bought, or nil if no item is permitted to start. A request does not record
-// which subgroup it is for. The result is therefore the first permitted item that fits on the nodes, or the first permitted item if none
-// fits.
+// which subgroup it is for. The result is therefore the first permitted item that has a promise, or the first permitted item if none
+// has.
 func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
-	defer d.journal.Rollback(d.journal.Checkpoint())
 	for item := range d.itemsOf(g) {
 		if !d.isPermitted(item) {
 			continue
 		}
-		if item.Unit == nil || len(d.outcome(g).Open) == 1 || d.placeOnOwn(g, item.Pods) {
+		if item.Unit == nil || len(d.outcome(g).Open) == 1 || d.hasPromise(item) {
 			return item
 		}
 		first = cmp.Or(first, item)
@@ -147,4 +147,34 @@ func replaceOpen(o *facts.Outcome, u, next *gang.Unit) {
 		at, _ := slices.BinarySearchFunc(o.Open, next, func(a, b *gang.Unit) int { return a.Order - b.Order })
 		o.Open = slices.Insert(o.Open, at, next)
 	}
+}
+
+// wanted reports whether an elastic unit should be scheduled now. Workers are skipped if their group is not supposed to have that many, or
+// if their cluster is idle. Workers that do not exist yet are also skipped while another client writes the group's replicas, or while
+// KubeRay is unable to create the group's pods.
+func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
+	if u.Replicas == 0 {
+		return true
+	}
+	grp, resizes := g.Group(u.Group), g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr
+	switch {
+	case resizes && u.First+u.Replicas > scaling.WantedReplicas(g.Gang, grp, d.now):
+		return false
+	case scaling.StaysIdle(g.Gang, d.idlePolicyOf(g), d.now):
+		return false
+	case u.Exists():
+		return true
+	case resizes && d.now.Before(g.Ray.FieldConflictUntil):
+		d.requeueAt(g.Ray.FieldConflictUntil)
+		return false
+	}
+	return !d.isStalled(grp.Workers)
+}
+
+// isStalled is like scaling.IsStalled, but also asks for another decision at the time when the answer may change.
+func (d *decision) isStalled(w *snapshot.WorkerGroup) bool {
+	if w.Missing > 0 && !w.Withheld {
+		d.requeueAt(w.MissingSince.Add(scaling.PodCreationTimeout))
+	}
+	return scaling.IsStalled(w, d.now)
 }

@@ -48,7 +48,7 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 		e.Successors = append(e.Successors, c.Pod)
 	}
 	if result.Reason == plan.WaitingForPreemption {
-		d.holdStandIns(o.Info, e.Successors)
+		d.renew(o.Info, e.Successors)
 	}
 	d.evictions = append(d.evictions, e)
 	return true
@@ -62,19 +62,15 @@ func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 		return facts.Result{}
 	}
 	defer delete(d.outcomes, again)
-	strategies := []strategy{d.awaitTerminating, d.evictUnused(placement.Terminating)}
-	switch {
-	case !mayBuy:
-		return d.try(item, facts.Result{}, append(strategies, d.evict)...)
-	case d.evictsFirst(g):
-		strategies = append(strategies, d.evict, d.awaitBooting, d.addToPurchase)
-	default:
-		strategies = append(strategies, d.awaitBooting, d.addToPurchase, d.evict)
-	}
+	result := d.take(item, func(w way) bool {
+		// The new pods are created when the old ones are gone, so they can neither start now nor be shown to the autoscaler.
+		return simple(w) && !onlyFree(w) && !w.asksAutoscaler && (mayBuy || w.upTo == placement.Terminating)
+	})
 	// The gang's own nodes may be what keeps it from buying others. It then has to leave them first.
-	return d.try(item, facts.Result{}, append(strategies, d.buyToEvict, func(item *queue.Item) facts.Result {
-		return facts.Result{Reason: plan.WaitingForPreemption, Holds: d.holdRoom(item)}
-	})...)
+	if mayBuy && !result.Holds && result.OverBudget == nil && d.holdRoom(item) {
+		return d.charge(item, facts.Result{Reason: plan.WaitingForPreemption, Holds: true})
+	}
+	return result
 }
 
 // needsPendingPods reports whether a purchase uses a provider that adds nodes only for pods that are pending.

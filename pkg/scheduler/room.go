@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -39,16 +40,6 @@ func (d *decision) keepRoomFor(first *queue.Item) {
 			return
 		}
 	}
-}
-
-// skippedFor returns the items that were not tried because they are equal to a gang that could not be scheduled.
-func (d *decision) skippedFor(g *gang.Info) (items []*queue.Item) {
-	for _, e := range d.equivalents {
-		if e.to == g {
-			items = append(items, e.items...)
-		}
-	}
-	return items
 }
 
 // unavailable returns the results for the items that are waiting because no nodes can be bought for them, for a chosen reason.
@@ -120,7 +111,7 @@ func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
 	return nil, scaling.Room{}
 }
 
-// roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or as in buyToEvict.
+// roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or for those that get no victim.
 func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
 	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
 	if r.Unavailable != nil && d.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
@@ -134,7 +125,7 @@ func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room sca
 	}
 	checkpoint, p := d.journal.Checkpoint(), d.trialPurchase(r.Item.Gang)
 	room, _ = p.MakeRoomWith(empty, func() bool {
-		victims, _ := d.victimsBeside(p, r.Item) // The item's own turn has already reported any error.
+		victims, _ := d.victimsBeside(p, r.Item, preempt.Permitted) // The item's own turn has already reported any error.
 		return victims != nil
 	})
 	if len(room.Freed) == 0 { // The limits are not what keeps the item waiting.

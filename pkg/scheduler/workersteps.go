@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -231,13 +230,5 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 // tryPossibleReplica finds capacity for a replica that Ray's autoscaler has not created. A replica that the Ray program
 // wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
 func (d *decision) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
-	var refusal facts.Result
-	strategies := []strategy{d.useFree, d.awaitAutoscaler, d.awaitBooting, d.evictUnused(placement.Booting), d.buy}
-	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
-		refusal, strategies = facts.Result{Reason: reasonOf(limit), Limit: limit}, []strategy{d.evictUnused(placement.Terminating), d.evictUnused(placement.Purchased)}
-	}
-	if isWanted {
-		strategies = append(strategies, d.evict)
-	}
-	return d.try(item, refusal, strategies...)
+	return d.take(item, func(w way) bool { return simple(w) && (isWanted || !w.stopsWork()) })
 }

@@ -41,6 +41,7 @@ func (e *executor) Apply(p *plan.Plan) error { return e.ApplyWith(p, e.ApplyStep
 func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) error) error {
 	e.skipped = nil
 	e.manager.cache.RecordReservations(p.ReservedFor())
+	e.manager.cache.RecordPromises(p.Promises)
 	e.manager.cache.RecordReadmitted(p.Readmitted)
 	e.manager.cache.RecordRemedies(p.Remedies)
 	e.manager.cache.RecordAutoscalerWaits(p.AutoscalerWaits)

@@ -115,6 +115,7 @@ func (c *Cache) advance(now time.Time) {
 	buffers.addBuffers()
 	c.history.queueHistory.addTo(s, changedGangs)
 	c.history.relocations.addTo(s)
+	s.Promises = c.history.promises
 	c.history.shortLived.addTo(s)
 
 	// Node groups include the history of their purchases.

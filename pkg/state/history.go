@@ -22,6 +22,7 @@ type memories struct {
 
 	records      *gangRecords
 	relocations  relocations
+	promises     promises
 	runs         runHistory
 	recentStarts recentStarts
 	shortLived   shortLivedPods

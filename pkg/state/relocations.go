@@ -26,7 +26,7 @@ const replacementTimeout = 5 * time.Minute
 const relocationTimeout = time.Hour
 
 // RecordRelocation records that pods of a gang are about to be evicted because they fit on other nodes.
-func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, destinations []snapshot.Destination, at time.Time) {
+func (h *history) RecordRelocation(gang snapshot.GangID, pods []types.UID, destinations []snapshot.Place, at time.Time) {
 	h.change(func() {
 		g := h.last.gang(string(gang))
 		if g == nil {

@@ -72,7 +72,7 @@ type partOfPlan struct {
 var decidedParts = []partOfPlan{
 	{"steps", func(p *plan.Plan) []string { return linesOf(p.Steps, withoutMessage) }},
 	{"held nodes", func(p *plan.Plan) []string {
-		return []string{fmt.Sprint(p.Reservations), fmt.Sprint(slices.Sorted(maps.Keys(p.Nominations)), p.HeldNodes, p.AwaitingNodes)}
+		return []string{fmt.Sprint(p.Reservations), fmt.Sprint(slices.Sorted(maps.Keys(p.Nominations)), p.HeldNodes, p.ReservedFor())}
 	}},
 	{"reasons", func(p *plan.Plan) []string { return linesOf(p.Statuses, reasonOf) }},
 	{"queues and buffers", func(p *plan.Plan) []string {

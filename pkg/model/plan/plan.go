@@ -34,8 +34,8 @@ type Plan struct {
 	// Reservations are in the order in which they were made.
 	Reservations []Reservation `json:"reservations,omitempty"`
 
-	// AwaitingNodes are gangs with a claim to nodes that are on their way and were not bought for them.
-	AwaitingNodes []snapshot.GangID `json:"-"`
+	// Promises stay in effect until the next plan replaces them. They are sorted by gang.
+	Promises []snapshot.Promise `json:"-"`
 
 	// Unschedulable are the pods that the cluster's own autoscaler gets to see.
 	Unschedulable []UnschedulablePod `json:"unschedulable,omitempty"`
@@ -107,7 +107,12 @@ func (p *Plan) ReservedFor() []snapshot.GangID {
 	for _, r := range p.Reservations {
 		gangs = append(gangs, r.Gang.GangID())
 	}
-	return append(gangs, p.AwaitingNodes...)
+	for _, promise := range p.Promises {
+		if promise.KeepsTurn {
+			gangs = append(gangs, promise.Gang)
+		}
+	}
+	return gangs
 }
 
 // MarshalJSON writes each step with its kind.

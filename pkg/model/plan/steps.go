@@ -115,7 +115,7 @@ type Evict struct {
 	// Relocates is true if the pods fit elsewhere, and that capacity is kept for them.
 	Relocates bool `json:"relocates,omitempty"`
 	// Destinations has a place for each of them. It is empty if their nodes may have to be bought first.
-	Destinations []snapshot.Destination `json:"-"`
+	Destinations []snapshot.Place `json:"-"`
 
 	// Beneficiary is the gang that the pods are evicted for, or zero if there is none.
 	Beneficiary snapshot.ObjectRef `json:"beneficiary,omitzero"`

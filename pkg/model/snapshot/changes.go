@@ -35,7 +35,7 @@ type Relocation struct {
 	Pods  []*Pod // Pods holds the pods as they were at the time of the eviction.
 
 	// Destinations has the place that was planned for each pod. It may be empty.
-	Destinations []Destination
+	Destinations []Place
 	// Replaced counts the replacements that already run, by subgroup.
 	Replaced map[string]int
 	// Until is when capacity is no longer held for the other replacements.
@@ -51,11 +51,6 @@ func (r *Relocation) Unreplaced() (pods []*Pod) {
 		}
 	}
 	return pods
-}
-
-// Destination is a place for one pod of a subgroup.
-type Destination struct {
-	Group, Node string
 }
 
 // Admission records the queue and priority with which a running gang was admitted, before its labels were changed.

@@ -165,6 +165,8 @@ type Outcome struct {
 	AwaitsRoom bool
 	// AwaitsRestart is true if the gang runs below its minimum, and starts again as a whole when the nodes that it waits for are usable.
 	AwaitsRestart bool
+	// PurchaseIsUnneeded is true if the pods of Purchase have turned out to fit without it.
+	PurchaseIsUnneeded bool
 	// GaveWay is true if another gang has taken capacity that was held for this one. That happens at most once in a decision, so that two
 	// gangs cannot take it from each other forever.
 	GaveWay bool

@@ -1,0 +1,28 @@
+package snapshot
+
+// Promise records where a decision has placed the pods of a gang that it could not bind. The next decision starts from it.
+type Promise struct {
+	Gang GangID
+	// Places has one entry for each pod, with the pods of the minimum first.
+	Places []Place
+	// KeepsTurn is true if the gang is served before its queue's turn although nothing was bought or evicted for it.
+	KeepsTurn bool
+}
+
+// Place is where one pod of a subgroup will run. It does not name the pod, which may not exist yet.
+type Place struct {
+	Subgroup string
+	Node     NodeRef
+}
+
+// NodeRef identifies a node from its purchase until it runs. The name alone is not enough, because a node is named first after its
+// CapacityRequest, then after its instance, and finally by its kubelet.
+type NodeRef struct {
+	Name, Instance string
+	Group, Zone    string
+}
+
+// Ref returns the reference by which a later decision finds the node.
+func (n *Node) Ref() NodeRef {
+	return NodeRef{Name: n.Name, Instance: n.InstanceID, Group: n.Group, Zone: n.Zone}
+}

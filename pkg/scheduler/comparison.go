@@ -1,0 +1,142 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// comparison is the search for the cheapest way within one tier.
+type comparison struct {
+	item *queue.Item
+	// spent and freeGPUs are Model.Spent and Model.GPUsFreeSoon before the first attempt.
+	spent    float64
+	freeGPUs int64
+
+	// way is the cheapest so far, and best is its result. That holds no capacity if no way has worked yet.
+	way  way
+	best facts.Result
+	// rates is nil, and price is unknown, until a second way is considered.
+	rates *rates
+	price price
+	// choice is nil unless both waiting for nodes and evicting were possible.
+	choice *facts.Choice
+}
+
+// priceBest returns the price of the best way so far. At the first call, its changes must be in the model.
+func (d *decision) priceBest(c *comparison, refusal *facts.Result) price {
+	if c.rates == nil {
+		c.rates = d.ratesOf(c, refusal)
+		c.price = d.priceOf(c, c.way, &c.best)
+	}
+	return c.price
+}
+
+// isCheaper makes an attempt the best one if it is the first or costs less, and reports whether it did.
+func (d *decision) isCheaper(c *comparison, w way, found *facts.Result) bool {
+	if c.best.Holds {
+		p := d.priceOf(c, w, found)
+		switch {
+		case w.exchanges:
+			c.choice = choiceBetween(p, c.price)
+		case w.evicts && c.best.Reason == plan.WaitingForNodes:
+			c.choice = choiceBetween(c.price, p)
+		}
+		winsTie := p.total() == c.price.total() && onlyFree(w) && c.mayBeOutdated()
+		if p.total() >= c.price.total() && !winsTie {
+			return false
+		}
+		c.price = p
+	}
+	c.way, c.best = w, *found
+	return true
+}
+
+// mayBeOutdated reports whether the best way follows a promise that may have missed a preference. The topology of a node is known only when
+// it has registered, and so is whether it refuses bindings.
+func (c *comparison) mayBeOutdated() bool {
+	return c.way.promised && slices.ContainsFunc(c.best.Placed, func(at snapshot.PlannedChange) bool {
+		return at.Pod.Topology != nil || at.Node.RefusedBind
+	})
+}
+
+// choiceBetween describes two prices for a status. It leaves out the nodes that are billed either way, which would hide the difference.
+func choiceBetween(waiting, evicting price) *facts.Choice {
+	common := min(waiting.nodes, evicting.nodes)
+	return &facts.Choice{Waiting: waiting.total() - common, Evicting: evicting.total() - common}
+}
+
+// mayWin reports whether a way is allowed and could be cheaper than the best one so far. Searches are expensive, so this rules out what
+// it can without one.
+func (d *decision) mayWin(c *comparison, w way, refusal *facts.Result) bool {
+	item, best := c.item, &c.best
+	switch {
+	case w.exchanges && !lacksRoom(refusal):
+		return false
+	case refusal.Nodes != nil && d.addsNothingToFree(w):
+		return false
+	case !best.Holds: // If any nodes are not enough, unshared ones are not either.
+		return !w.unshared && d.mayUse(item, w)
+	case w.unshared:
+		return d.mayUse(item, w) && d.unsharedNodesCostLess(item, d.priceBest(c, refusal).nodes)
+	case w.exchanges:
+		return slices.ContainsFunc(best.Victims, stopsGang) && !gainsLittle(refusal.Unavailable.Limit, item) && d.mayUse(item, w)
+	case w.stopsWork() && w.upTo == placement.Terminating:
+		return best.Reason == plan.WaitingForNodes && d.mayUse(item, w) && d.evictionMaySave(c)
+	}
+	// Since a promise was made, nodes may have become free that are paid for anyway. All other ways only add to the ones before them.
+	return onlyFree(w) && (c.mayBeOutdated() || d.priceBest(c, refusal).nodes > 0)
+}
+
+// unsharedNodesCostLess reports whether new nodes for an item alone may cost less than the given amount.
+func (d *decision) unsharedNodesCostLess(item *queue.Item, dollars float64) bool {
+	return dollars > 0 && d.newPurchase(item.Gang).CostOfOwnNodes(item.Pods) < dollars
+}
+
+// evictionMaySave reports whether evicting could cost less than waiting for nodes. Victims usually have to wait for nodes instead of the
+// item. They must then be smaller than the item, which means that free GPUs must make up the difference.
+func (d *decision) evictionMaySave(c *comparison) bool {
+	mayBeSmaller := c.item.Request.MilliGPU > 1000 && c.freeGPUs > 0
+	if mayBeSmaller || c.best.LaterVictims != nil {
+		return true
+	}
+	if d.hasStrandedWork == nil {
+		d.hasStrandedWork = new(slices.ContainsFunc(d.queues.All, func(q *queue.Queue) bool {
+			return len(q.Children) == 0 && q.Occupied.MilliGPU > 0 && !d.mayBuyBack(q.Name)
+		}))
+	}
+	return *d.hasStrandedWork
+}
+
+// lacksRoom reports whether a purchase has failed because other nodes use up a scaling limit.
+func lacksRoom(r *facts.Result) bool { return r.Unavailable != nil && r.Unavailable.WaitsForRoom() }
+
+// largeGroup is the size of a node group above which the search for an exchange takes a noticeable part of a decision.
+const largeGroup = 100
+
+// gainsLittle reports whether an exchange is not worth comparing with an eviction. The search tries to empty every node of the group. If
+// the limit only lets it replace a node with an equal one, it can at best find slightly better victims, and a large group has given the
+// eviction many to choose from already.
+func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
+	return l.Kind == scaling.MaxNodesOfGroup && l.ProviderLimit == "" && len(l.Group.Instances) > largeGroup &&
+		len(l.Group.Zones) == 0 && item.Gang.Topology == nil
+}
+
+func stopsGang(v *preempt.Victim) bool { return v.Whole && v.Gang.End == nil }
+
+// addsNothingToFree reports whether a way waits for capacity of which there is none.
+func (d *decision) addsNothingToFree(w way) bool {
+	switch w {
+	case way{upTo: placement.Terminating}:
+		return !d.nodes.HasTerminatingPods()
+	case way{upTo: placement.Booting}:
+		return len(d.nodes.Upcoming) == 0
+	}
+	return false
+}

@@ -1,0 +1,145 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// price is what a way costs, in dollars. A new consideration belongs here as another term, and not in the list of ways.
+type price struct {
+	// waiting is the cost of the time until the item starts.
+	waiting float64
+	// nodes is what the bill grows by while the item runs.
+	nodes float64
+	// victims is the work that others lose, and the cost of their restart.
+	victims float64
+}
+
+func (p price) total() float64 { return p.waiting + p.nodes + p.victims }
+
+// rates converts time into dollars. All ways of a comparison use the rates of the first one that works, so that no way looks cheap only
+// because it runs on nodes without a price.
+type rates struct {
+	// node is the capacity of a typical node for the item, and hourly is its price.
+	node   snapshot.Resources
+	hourly float64
+	// boot is how long new nodes take to become usable.
+	boot time.Duration
+	// nodes is the term price.nodes of the first way.
+	nodes float64
+}
+
+// of returns the price of using some resources for some time, based on the largest share of a node that they take.
+func (r *rates) of(request snapshot.Resources, t time.Duration) float64 {
+	var share float64
+	for dim := range snapshot.NumDimensions {
+		if dim.Of(r.node) > 0 {
+			share = max(share, float64(dim.Of(request))/float64(dim.Of(r.node)))
+		}
+	}
+	return share * r.hourly * t.Hours()
+}
+
+// ofLoss returns the cost of time in which some resources are billed while their user waits, as during a boot or while work is repeated.
+func (r *rates) ofLoss(request snapshot.Resources, t time.Duration) float64 {
+	return (scaling.WaitWeight + 1) * r.of(request, t)
+}
+
+// priceOf returns the price of the attempt whose changes are in the model.
+func (d *decision) priceOf(c *comparison, w way, found *facts.Result) price {
+	item, p := c.item, price{nodes: c.rates.nodes}
+	if !w.stopsWork() { // An eviction saves no node by itself, because the victims then need what the item would have needed.
+		p.nodes = d.costOfNodes(c, found)
+	}
+	switch {
+	case w.exchanges:
+		p.waiting = c.rates.ofLoss(item.Request, c.rates.boot)
+	case found.Reason == plan.WaitingForNodes:
+		p.waiting = c.rates.ofLoss(item.Request, max(0, found.ETA.Sub(d.now)))
+	}
+	var grace time.Duration
+	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
+		for _, pod := range v.Pods {
+			grace = max(grace, pod.TerminationGracePeriod())
+		}
+		if v.Idle || v.Gang.End != nil {
+			continue
+		}
+		p.victims += c.rates.ofLoss(v.Request, d.preemption.TimeLost(v))
+		if found.Relocated || d.mayBuyBack(v.Gang.Queue) {
+			p.victims += c.rates.ofLoss(v.Request, c.rates.boot)
+			continue
+		}
+		// The victim waits, as its limits intend, so no node is billed for it. It may take the place of other work, however.
+		overlap := min(item.Gang.RuntimeOrGuess(), gang.Remaining(v.Gang.Gang, v.Pods[0], d.now))
+		p.nodes = max(0, p.nodes-c.rates.of(v.Request, overlap))
+		for _, next := range d.preemption.Displaced(v) {
+			p.victims += c.rates.ofLoss(next.Request, d.preemption.TimeLost(next))
+		}
+	}
+	p.waiting += scaling.WaitWeight * c.rates.of(item.Request, grace)
+	return p
+}
+
+// costOfNodes returns the price of the time for which an attempt keeps nodes running. If the runtime of the item is unknown, only the
+// nodes that run for it alone count.
+func (d *decision) costOfNodes(c *comparison, found *facts.Result) (dollars float64) {
+	g := c.item.Gang
+	if g.Runtime > 0 {
+		return d.nodes.Spent - c.spent
+	}
+	for _, n := range d.nodes.RunningOnlyFor(found.Placed) {
+		dollars += inDollars(d.snapshot.NodeGroup(n.Group).Price.For(g.RuntimeOrGuess()))
+	}
+	return dollars
+}
+
+func inDollars(amount snapshot.Dollars) float64 { return float64(amount) / 1e6 }
+
+// mayBuyBack reports whether evicted work of a queue would get new nodes.
+func (d *decision) mayBuyBack(name string) bool {
+	return d.market != nil && d.budgets.Spent(name) == nil && d.market.MayBuyBack(d.queues.Path(name))
+}
+
+// ratesOf returns the rates for the best attempt of a comparison, whose changes are in the model.
+func (d *decision) ratesOf(c *comparison, refusal *facts.Result) *rates {
+	r := &rates{boot: max(0, c.best.ETA.Sub(d.now)), nodes: d.costOfNodes(c, &c.best)}
+	node := cmp.Or(d.largestNode(c.best.Placed, placement.Booting), d.largestNode(c.best.Placed, placement.Free))
+	var group *snapshot.NodeGroup
+	if lacksRoom(refusal) && c.best.Reason != plan.WaitingForNodes {
+		group = refusal.Unavailable.Limit.Group
+		r.boot = group.ExpectedBootTime
+		if group.Template != nil {
+			r.node = group.Template.Allocatable
+		}
+	}
+	if node != nil {
+		r.node, group = node.Allocatable, d.snapshot.NodeGroup(node.Group)
+	}
+	if group != nil { // All ways use the same price, so any value will do if it is unknown.
+		r.hourly = cmp.Or(inDollars(group.Price), 1)
+	}
+	return r
+}
+
+// largestNode returns the node with the most GPUs among some placements, or nil if there is none. Only nodes of a node group count, and
+// only if they are not available sooner than from.
+func (d *decision) largestNode(placed []snapshot.PlannedChange, from placement.Availability) (node *snapshot.Node) {
+	for _, c := range placed {
+		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < from {
+			continue
+		}
+		if node == nil || c.Node.Allocatable.MilliGPU > node.Allocatable.MilliGPU {
+			node = c.Node
+		}
+	}
+	return node
+}

@@ -1,0 +1,97 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// writePromises records the node of each pod that has one and is not bound.
+func (d *decision) writePromises(tried []*facts.Outcome) {
+	for _, o := range tried {
+		if !o.Result.Holds && o.Units == 0 {
+			continue
+		}
+		if promise := (snapshot.Promise{Gang: o.ID, Places: d.unboundPlaces(o), KeepsTurn: d.keepsTurn(o)}); len(promise.Places) > 0 {
+			d.plan.Promises = append(d.plan.Promises, promise)
+		}
+	}
+	d.nominate()
+}
+
+// unboundPlaces returns the places of a gang in the order in which the next decision gives them to its pods.
+func (d *decision) unboundPlaces(o *facts.Outcome) (places []snapshot.Place) {
+	placed := d.nodes.PlacedSince(0, o.ID)
+	if len(placed) == len(o.Bind) {
+		return nil
+	}
+	nodes := make(map[*snapshot.Pod]*snapshot.Node, len(placed))
+	for _, c := range placed {
+		nodes[c.Pod] = c.Node
+	}
+	for _, c := range o.Bind {
+		delete(nodes, c.Pod)
+	}
+	add := func(pods []*snapshot.Pod) {
+		for _, p := range pods {
+			if n := nodes[p]; n != nil {
+				places = append(places, snapshot.Place{Subgroup: p.Group, Node: n.Ref()})
+			}
+		}
+	}
+	add(o.Missing)
+	for k := range o.Elastic {
+		add(o.Elastic[k].Pods)
+	}
+	return places
+}
+
+// keepsTurn reports whether a gang has a claim to its places, although nothing was bought or evicted for it.
+//
+// A reservation goes on while the pods that it has waited for terminate. A gang that waits for other gangs' booting nodes gets a claim after
+// claimAfter, so that it is not overtaken forever. If they are spare nodes, it gets the claim at once. Without them it would have bought
+// its own, and nobody could have taken those away from it.
+func (d *decision) keepsTurn(o *facts.Outcome) bool {
+	r := &o.Result
+	hasOtherClaim := r.AwaitsAutoscaler() || r.Purchase != nil || r.Progress != nil
+	switch {
+	case !r.Holds || hasOtherClaim || r.Reason == plan.Running:
+		return false
+	case r.Reason != plan.WaitingForNodes:
+		return o.HasReservation
+	}
+	patience := min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter))
+	return o.HasReservation || slices.ContainsFunc(r.Placed, d.isOnSpareNode) || d.hasPassed(o.WaitingSince().Add(patience))
+}
+
+// claimAfter is how long other gangs may overtake a gang that is waiting for nodes which were not bought for it. It is longer than most
+// boots.
+const claimAfter = 5 * time.Minute
+
+// isOnSpareNode reports whether a pod is placed on a node that is being bought as spare capacity, and not for a particular gang.
+func (d *decision) isOnSpareNode(c snapshot.PlannedChange) bool {
+	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
+		return b.Warm && isOfRequest(c.Node, b)
+	})
+}
+
+// nominate tells other schedulers and autoscalers where the pods will run that wait for others to terminate.
+func (d *decision) nominate() {
+	for _, promise := range d.made {
+		hadTurn := len(promise.item.Pods) > 0
+		for _, p := range promise.pods {
+			if promise.upTo != placement.Terminating || !hadTurn || !p.Exists() {
+				continue
+			}
+			if d.plan.Nominations == nil {
+				d.plan.Nominations = map[string]string{}
+			}
+			d.plan.Nominations[p.UID] = d.nodes.NodeOf(p).Name
+		}
+	}
+}
