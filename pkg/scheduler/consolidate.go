@@ -152,12 +152,22 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 	return pods <= maxConsolidatedPods
 }
 
-// fitElsewhere places all victims on other nodes of the same zone.
+// fitElsewhere places all victims on other nodes of the same zone. A victim with pods on several nodes may use the room that its own
+// eviction frees there, which brings a scattered gang together.
 func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
-		ok, _ := d.preemption.PlaceAgain(v, placement.Search{ // After an error, the node simply stays.
-			Accept: func(o *placement.Node) bool { return !v.RunsOn(o.Name) && o.Zone == n.Zone },
-		})
+		for _, p := range v.Pods {
+			d.nodes.Evict(p, 1)
+		}
+	}
+	for _, v := range victims {
+		isOther := func(o *placement.Node) bool { return o.Name != n.Name && (o.Zone == n.Zone || v.RunsOn(o.Name)) }
+		isInUse := func(o *placement.Node) bool { return isOther(o) && o.RunsAnyway() }
+		// After an error, the node simply stays.
+		ok, _ := d.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isInUse})
+		if !ok {
+			ok, _ = d.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isOther})
+		}
 		if !ok {
 			return false
 		}
