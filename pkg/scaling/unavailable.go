@@ -33,6 +33,10 @@ type Unavailable struct {
 
 	// Outlasts is true if a node group would suit the pods, but its nodes would be drained before the gang ends.
 	Outlasts bool
+
+	// KeptNodes counts the empty nodes that are kept for the next attempt. KeptUntil is when the last of them is given up.
+	KeptNodes int
+	KeptUntil time.Time
 }
 
 // Until returns when nodes may become available again by themselves, or zero if that is unknown.

@@ -639,7 +639,7 @@ func TestIdleNodesForPendingGangs(t *testing.T) {
 			c.addQueue("team-a", "", unlimited, unlimited)
 			a := c.addNodeGroup("one-a", "a", 1, 1_000_000)
 			refuseFor(a, test.backoff)
-			c.addIdleNodes(a, 2, time.Hour)
+			c.addIdleNodes(a, 2, 20*time.Minute)
 			c.addIdleNodes(c.addNodeGroup("other", "a", 0, 100_000), 1, time.Hour)
 			c.setPurchaseLimits("team-a", nil, "one-a")
 			c.addGang("train", "team-a", 50, 4, 4)

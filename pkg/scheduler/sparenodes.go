@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -161,8 +162,12 @@ func (d *decision) reachedLimits() (limits []*scaling.ExceededLimit) {
 	return limits
 }
 
-// retryWindow is the longest back-off for which idle nodes are kept. See placeForRetry.
-const retryWindow = 10 * time.Minute
+const (
+	// retryWindow is the longest back-off for which idle nodes are kept. See placeForRetry.
+	retryWindow = 10 * time.Minute
+	// maxIdleForRetry is how long a node may stay idle for that reason. A short back-off can be renewed forever.
+	maxIdleForRetry = 30 * time.Minute
+)
 
 // placeForRetry handles pods whose nodes cannot be bought for a short time. It places as many of them as fit, which keeps the idle nodes
 // that they will also need from being terminated and then bought again.
@@ -170,13 +175,45 @@ func (d *decision) placeForRetry() {
 	endsSoon := func(u *scaling.Unavailable) bool {
 		return u.Until().After(d.now) && u.Until().Sub(d.now) <= retryWindow
 	}
+	mayStay := func(n *placement.Node) bool {
+		until := d.keptUntil(n.Node)
+		return until.IsZero() || d.now.Before(until)
+	}
 	for _, r := range d.unavailable(endsSoon) {
+		changes := len(d.nodes.Changes)
 		for _, item := range append([]*queue.Item{r.Item}, d.skippedFor(r.Item.Gang)...) {
 			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.
-			search := placement.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0}
+			search := placement.Search{Gang: item.Gang, AnyDomain: len(item.Gang.Running) > 0, Accept: mayStay}
 			if placed, _ := d.nodes.PlaceSome(item.Pods, search); placed == 0 {
 				break
 			}
 		}
+		d.noteKeptNodes(r.Unavailable, d.nodes.Changes[changes:])
 	}
+}
+
+// keptUntil returns when a node is no longer kept for a retry. It is zero if capmgr would not terminate the node anyway.
+func (d *decision) keptUntil(n *snapshot.Node) time.Time {
+	g := d.snapshot.NodeGroup(n.Group)
+	if g == nil || n.IdleSince.IsZero() || !scaling.MayShrink(g) || len(g.Instances) <= g.Min || g.IsReserved(n.InstanceID) {
+		return time.Time{}
+	}
+	return n.IdleSince.Add(max(maxIdleForRetry, g.ScaleDownAfterIdle))
+}
+
+// noteKeptNodes records for the status which empty nodes some placements keep.
+func (d *decision) noteKeptNodes(u *scaling.Unavailable, placed []snapshot.PlannedChange) {
+	kept := map[*snapshot.Node]bool{}
+	for _, c := range placed {
+		until := d.keptUntil(c.Node)
+		if until.IsZero() {
+			continue
+		}
+		kept[c.Node] = true
+		d.requeueAt(until)
+		if until.After(u.KeptUntil) {
+			u.KeptUntil = until
+		}
+	}
+	u.KeptNodes = len(kept)
 }
