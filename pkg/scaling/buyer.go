@@ -27,7 +27,16 @@ func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(placement.Search) (b
 }
 
 func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
-	return &buyer{Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(), setbacks: map[role]*setback{}}
+	b := &buyer{
+		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
+		setbacks: map[role]*setback{}, shared: map[role][]string{},
+	}
+	if p.takesTurns(pods) {
+		for k := range b.choices {
+			b.choices[k].turn = p.turnOf(&b.choices[k].Offer, p.gang.PodSetHash, p.gang.Created)
+		}
+	}
+	return b
 }
 
 // add runs a placement that the buyer supplies with nodes. If it succeeds, the pods become part of the purchase.
@@ -40,8 +49,9 @@ func (b *buyer) add(place func(placement.Search) (bool, error)) (bool, error) {
 	if ok, err := place(search); !ok || err != nil {
 		return false, err
 	}
-	p.pods = append(p.pods, b.pods...)
-	p.Journal.Record(func() { p.pods = p.pods[:len(p.pods)-len(b.pods)] })
+	pods, lots := p.pods, p.lots
+	p.pods, p.lots = append(p.pods, b.pods...), append(p.lots, b.bought)
+	p.Journal.Record(func() { p.pods, p.lots = pods, lots })
 	return true, nil
 }
 
@@ -57,6 +67,8 @@ type buyer struct {
 	choices   []choice
 	prospects []placement.Prospect
 	bought    []boughtNode
+	// shared has the result of sharedTypes for each role that has needed a node.
+	shared map[role][]string
 
 	// setbacks and stuck record what went wrong. They are not rolled back with the attempts of the placement, so that the status can say
 	// why no attempt succeeded.
@@ -66,11 +78,20 @@ type buyer struct {
 	overrides bool
 }
 
-// choice is an offer with its rank in the order of preference.
+// choice is an offer with its place in the order of preference.
 type choice struct {
 	Offer
 	tier tier
+	turn int64 // See turnOf.
+	// preference is the position of the node group in the queue's list, or 0 if the queue has no list.
+	preference int
+	// rank is the position among the purchase's offers.
 	rank int
+}
+
+// compareStanding compares two choices by everything that comes before their price.
+func (c *choice) compareStanding(other *choice) int {
+	return cmp.Or(cmp.Compare(c.tier, other.tier), cmp.Compare(c.turn, other.turn), cmp.Compare(c.preference, other.preference))
 }
 
 // tier ranks the kinds of offers. A lower tier is preferred regardless of price.
@@ -94,6 +115,9 @@ func roleOf(p *snapshot.Pod) role { return role{p.Group, p.Request} }
 type boughtNode struct {
 	role role
 	*choice
+	price snapshot.Dollars // See nodePrice.
+	// rest has the nodes that follow this one in its mix. It is empty if the role goes on with equal nodes.
+	rest []*choice
 	// overridden is what would have kept a real buyer from getting the node. It is nil if nothing would have.
 	overridden *setback
 }
@@ -102,20 +126,27 @@ type boughtNode struct {
 // would be stopped without replacement nodes.
 func (p *Purchase) choices() (choices []choice) {
 	choices = make([]choice, 0, len(p.offers))
+	preference := 0
 	for rank, o := range p.offers {
-		choices = append(choices, choice{o, regularTier, rank})
+		if p.ranked && rank > 0 && o.Group.Name != p.offers[rank-1].Group.Name {
+			preference++
+		}
+		add := func(o Offer, t tier) {
+			choices = append(choices, choice{Offer: o, tier: t, preference: preference, rank: rank})
+		}
+		add(o, regularTier)
 		if reserved := o; o.reserved != nil {
 			reserved.Group, reserved.Unavailable = o.reserved, Available
-			choices = append(choices, choice{reserved, reservedTier, rank})
+			add(reserved, reservedTier)
 		}
 		if delivered := o; o.delivered != nil {
 			delivered.Group, delivered.Unavailable = o.delivered, Available
-			choices = append(choices, choice{delivered, partialTier, rank})
+			add(delivered, partialTier)
 		}
 		if o.Backoff.Cause == SpotInterrupted && len(p.gang.Running) > 0 && !p.gang.HasMinimum {
 			g := *o.Group
 			g.InterruptedAt = time.Time{}
-			choices = append(choices, choice{offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost()), lastResortTier, rank})
+			add(offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost()), lastResortTier)
 		}
 	}
 	return choices
@@ -139,36 +170,52 @@ func (b *buyer) Prospects() []placement.Prospect {
 	return b.prospects
 }
 
-// Options implements placement.Supplier. A role keeps using the node group that it used last, for as long as that works.
+// Options implements placement.Supplier. A role keeps to the node group or the mix that it has begun, for as long as that works.
 func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[placement.Option] {
 	return func(yield func(placement.Option) bool) {
-		var last *choice
-		for _, n := range slices.Backward(b.bought) {
-			if last = n.choice; n.role == roleOf(pods[0]) {
-				break
-			}
-			last = nil
+		r, why := roleOf(pods[0]), b.setbackOf(pods[0])
+		if _, known := b.shared[r]; !known {
+			b.shared[r] = b.sharedTypes(pods)
 		}
-		why := b.setbackOf(pods[0])
-		option := func(c *choice, mayCostMore bool) placement.Option {
-			noted := why
-			if last != nil && last.tier != reservedTier && c != last || c.tier != regularTier {
+		next, rest := b.nextFor(r)
+		option := func(c *choice, rest []*choice, mayCostMore bool) placement.Option {
+			noted, fillsUp := why, next != nil && next.tier != reservedTier && c != next
+			if fillsUp || c.tier != regularTier {
 				noted = &setback{} // Discard the reason. A failed attempt to fill up from another offer says nothing new.
 			}
-			return placement.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, c, s, noted) }}
+			node := boughtNode{role: r, choice: c, rest: rest}
+			return placement.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, node, s, noted) }}
 		}
-		if last != nil && !yield(option(last, false)) {
+		if next != nil && !yield(option(next, rest, false)) {
 			return
 		}
 		for _, c := range b.inOrder(pods[0]) {
-			if c != last && !yield(option(c, true)) {
+			if c != next && !yield(option(c, nil, true)) {
 				return
 			}
 		}
-		if why.progress = max(why.progress, len(b.Nodes.Changes)); b.stuck == nil || why.progress > b.stuck.progress {
+		if nodes := b.mixFor(pods, s); nodes != nil && !yield(option(nodes[0], nodes[1:], true)) {
+			return
+		}
+		why.progress = max(why.progress, len(b.Nodes.Changes))
+		if b.stuck == nil || why.progress > b.stuck.progress {
 			b.stuck = why
 		}
 	}
+}
+
+// nextFor returns the node with which a role goes on, and the rest of its mix. It returns nil if the role has no new node yet.
+func (b *buyer) nextFor(r role) (next *choice, rest []*choice) {
+	for _, n := range slices.Backward(b.bought) {
+		switch {
+		case n.role != r:
+		case len(n.rest) > 0:
+			return n.rest[0], n.rest[1:]
+		default:
+			return n.choice, nil
+		}
+	}
+	return nil, nil
 }
 
 // missing returns the total request of a role's pods that have not been placed yet.
@@ -187,39 +234,49 @@ func (b *buyer) missing(r role) snapshot.Resources {
 	return r.request.Times(n)
 }
 
-// inOrder returns the choices for a pod's role, sorted by tier. Within a tier, they follow the queue's ranking if it has one. Otherwise,
-// they are sorted by the lowest price at which they could cover the role's remaining pods.
-func (b *buyer) inOrder(pod *snapshot.Pod) (choices []*choice) {
-	request := b.missing(roleOf(pod))
+// inOrder returns the choices for a pod's role, sorted by their standing, and then by the lowest price at which they could cover the
+// role's remaining pods.
+func (b *buyer) inOrder(pod *snapshot.Pod) []*choice {
+	type estimate struct {
+		*choice
+		price snapshot.Dollars
+		nodes int
+	}
+	request, estimates := b.missing(roleOf(pod)), make([]estimate, 0, len(b.choices))
 	for k := range b.choices {
-		if c := &b.choices[k]; c.tier != reservedTier || !wastesGPUs(pod, c.Offer) {
-			choices = append(choices, c)
+		switch c := &b.choices[k]; {
+		case c.Template == nil:
+			estimates = append(estimates, estimate{choice: c})
+		case c.tier != reservedTier || !wastesGPUs(pod, c.Offer):
+			nodes := leastNodes(request, c.Offer)
+			estimates = append(estimates, estimate{c, b.nodePrice(&c.Offer) * snapshot.Dollars(nodes), nodes})
 		}
 	}
-	least := func(c *choice) (price snapshot.Dollars, nodes int) {
-		if c.Template != nil && !b.ranked {
-			nodes = leastNodes(request, c.Offer)
-		}
-		return c.Group.Price * snapshot.Dollars(nodes), nodes
-	}
-	slices.SortStableFunc(choices, func(x, y *choice) int {
-		xPrice, xNodes := least(x)
-		yPrice, yNodes := least(y)
-		return cmp.Or(cmp.Compare(x.tier, y.tier), cmp.Compare(xPrice, yPrice), cmp.Compare(xNodes, yNodes))
+	slices.SortStableFunc(estimates, func(x, y estimate) int {
+		return cmp.Or(x.compareStanding(y.choice), cmp.Compare(x.price, y.price), cmp.Compare(x.nodes, y.nodes))
 	})
+	choices := make([]*choice, len(estimates))
+	for k, e := range estimates {
+		choices[k] = e.choice
+	}
 	return choices
 }
 
-// buy adds a node for the first of some equal pods. If that is not possible, it records the reason in why.
-func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *placement.Search, why *setback) (bool, error) {
+// isExcluded reports whether a search keeps a pod off the next node of a choice.
+func (b *buyer) isExcluded(pod *snapshot.Pod, c *choice, s *placement.Search) bool {
 	next := c.Template
 	if next != nil && s.HasTopology() { // Only a Topology can tell the nodes of one offer apart.
 		next = b.expectedNode(c.Offer)
 	}
-	if next != nil && b.Nodes.Excludes(pods[0], &placement.Node{Node: next}, s) {
+	return next != nil && b.Nodes.Excludes(pod, &placement.Node{Node: next}, s)
+}
+
+// buy adds a node for the first of some equal pods. If that is not possible, it records the reason in why.
+func (b *buyer) buy(pods []*snapshot.Pod, node boughtNode, s *placement.Search, why *setback) (bool, error) {
+	c, offer := node.choice, node.Offer
+	if b.isExcluded(pods[0], c, s) {
 		return false, nil
 	}
-	node, offer := boughtNode{role: roleOf(pods[0]), choice: c}, c.Offer
 	if b.overrides && c.tier == regularTier {
 		why = &setback{Unavailable: Unavailable{Pod: pods[0]}, missing: why.missing}
 		if offer.Unavailable != Available && offer.Template != nil {
@@ -237,6 +294,7 @@ func (b *buyer) buy(pods []*snapshot.Pod, c *choice, s *placement.Search, why *s
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))
 	b.tally(c, 1)
+	node.price = b.nodePrice(&c.Offer)
 	b.bought = append(b.bought, node)
 	b.Journal.Record(func() {
 		b.tally(c, -1)
@@ -257,28 +315,41 @@ func (b *buyer) tally(c *choice, nodes int) {
 }
 
 // Cost implements placement.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
-// off, keep the GPU pods in one zone, use reserved instances, give equal pods equal nodes, follow the queue's ranking, cost little, and use
-// few nodes.
+// off, give each offer its turn, keep the GPU pods in one zone, use reserved instances, give equal pods one GPU model from one entry of
+// the queue's list, follow that list, leave room for followers, cost little, and use few node groups and nodes.
 func (b *buyer) Cost() []int64 {
-	var reserved, mixed, preference, price int64
-	first, worst := map[role]*choice{}, regularTier
+	var reserved, turns, unlike, preference, unshared, price, scattered int64
+	worst, billed := regularTier, map[role][]boughtNode{}
 	for _, n := range b.bought {
-		price += int64(n.Group.Price)
-		switch {
-		case n.tier == reservedTier:
-			reserved = 1
-		case first[n.role] == nil:
-			first[n.role] = n.choice
-			if b.ranked {
-				preference += int64(n.rank)
-			}
-		case first[n.role] != n.choice:
-			mixed++
-		}
 		worst = max(worst, n.tier)
+		if n.tier == reservedTier {
+			reserved = 1
+		} else {
+			billed[n.role] = append(billed[n.role], n)
+		}
 	}
-	zones := int64(len(b.Nodes.Zones(b.gang.Gang)))
-	return []int64{int64(worst), min(max(zones, 1), 2), -reserved, min(mixed, 1), preference, price, int64(len(b.bought))}
+	for r, nodes := range billed {
+		var turn, sum int64
+		first, percent := nodes[0], int64(100)
+		for _, n := range nodes {
+			turn, sum = max(turn, n.turn), sum+int64(n.price)
+			if n.choice != first.choice {
+				scattered = 1
+			}
+			if n.modelFor(r) != first.modelFor(r) || n.preference != first.preference {
+				unlike = 1
+			}
+			if n.instanceType() != first.instanceType() {
+				percent = mixedPercent
+			}
+			if b.shared[r] != nil && !slices.Contains(b.shared[r], n.instanceType()) {
+				unshared = 1
+			}
+		}
+		turns, preference, price = turns+turn, preference+int64(first.preference), price+sum*100/percent
+	}
+	zones := min(max(int64(len(b.Nodes.Zones(b.gang.Gang))), 1), 2)
+	return []int64{int64(worst), turns, zones, -reserved, unlike, preference, unshared, price, scattered, int64(len(b.bought))}
 }
 
 // leastNodes returns a lower bound for the number of an offer's nodes that a request needs. It compares only totals, and ignores how well

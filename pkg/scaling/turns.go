@@ -1,0 +1,91 @@
+package scaling
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// A failure can take longer to show than a back-off lasts. The first node group is then available again when the second one fails, and a
+// third one would never be tried. Offers therefore take turns for as long as one failure follows another.
+
+const (
+	// turnMemory is the longest time for which a failure costs an offer its turn.
+	turnMemory = 12 * time.Hour
+	// refusalTime is about how long it takes to find out that the cloud refuses a launch.
+	refusalTime = 10 * time.Second
+)
+
+// failure is the latest occasion of one kind on which an offer has not provided nodes.
+type failure struct {
+	at time.Time
+	// lost is the time that a gang loses if it happens again.
+	lost time.Duration
+	// isOfOthers is true if it happened to other pods, so that it may not apply to these.
+	isOfOthers bool
+}
+
+// failuresOf returns the failures of a node group, as a gang with the given pod set sees them.
+func failuresOf(g *snapshot.NodeGroup, podSet string) (all []failure) {
+	for _, f := range g.LaunchFailures {
+		all = append(all, failure{at: f.Last, lost: refusalTime})
+	}
+	for _, f := range g.FailedPodSets {
+		switch {
+		case f.TimedOut && !hasRecovered(g, f.Last):
+			all = append(all, failure{at: f.Last, lost: g.ProvisionTimeout, isOfOthers: f.PodSetHash != podSet})
+		case f.PodSetHash == podSet:
+			all = append(all, failure{at: f.Last, lost: g.ExpectedBootTime})
+		}
+	}
+	if !g.InterruptedAt.IsZero() {
+		all = append(all, failure{at: g.InterruptedAt, lost: g.ExpectedBootTime})
+	}
+	return all
+}
+
+// hasRecovered reports whether an instance that was launched after a failure has joined the cluster.
+func hasRecovered(g *snapshot.NodeGroup, failed time.Time) bool {
+	return slices.ContainsFunc(g.Instances, func(i snapshot.Instance) bool { return i.Node != "" && !i.IsGoing() && i.Launched.After(failed) })
+}
+
+// turnOf returns a number by which offers take turns, the lowest first. It is 0 for an offer that has not failed since the given time.
+// Among the others, the one whose last failure is the oldest comes first.
+func (m *Market) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
+	since = latest(since, m.Snapshot.Now.Add(-turnMemory))
+	for _, f := range failuresOf(o.Group, podSet) {
+		if !f.isOfOthers && !f.at.Before(since) {
+			turn = max(turn, 1+int64(f.at.Sub(since)/time.Second))
+		}
+	}
+	return turn
+}
+
+// hasJustFailed reports whether an offer is in a back-off that applies to a pod set.
+func (m *Market) hasJustFailed(o *Offer, podSet string) bool {
+	return o.Unavailable == BackingOff || m.failedBefore(o.Group, podSet) != nil
+}
+
+// takesTurns reports whether the offers for some pods take turns. Once no offer that suits the pods is backing off, the series of failures
+// is over, and earlier ones only count as a part of the price.
+func (p *Purchase) takesTurns(pods []*snapshot.Pod) bool {
+	if p.gang.PurchaseAttempts == 0 {
+		return false
+	}
+	return slices.ContainsFunc(p.offers, func(o Offer) bool {
+		suits := func(pod *snapshot.Pod) bool { return p.Nodes.Suits(pod, o.Template) }
+		return o.Template != nil && p.hasJustFailed(&o, p.gang.PodSetHash) && slices.ContainsFunc(pods, suits)
+	})
+}
+
+// inTurn returns some offers in the order in which to try them for nodes that belong to no gang.
+func (m *Market) inTurn(offers []Offer, podSet string) []Offer {
+	if !slices.ContainsFunc(offers, func(o Offer) bool { return m.hasJustFailed(&o, podSet) }) {
+		return offers
+	}
+	return slices.SortedStableFunc(slices.Values(offers), func(a, b Offer) int {
+		return cmp.Compare(m.turnOf(&a, podSet, time.Time{}), m.turnOf(&b, podSet, time.Time{}))
+	})
+}
