@@ -72,6 +72,10 @@ type CapacityManagerConfiguration struct {
 	// GPUSharing configures pods that use a fraction of a GPU.
 	GPUSharing GPUSharing `json:"gpuSharing,omitempty,omitzero"`
 
+	// DCGMExporter names the DaemonSet of NVIDIA's dcgm-exporter, from whose pods capmgr reads the use of GPUs.
+	// Default: none.
+	DCGMExporter *DaemonSetReference `json:"dcgmExporter,omitempty"`
+
 	// AWS configures the AWS client for node groups with the provider aws.
 	AWS AWSConfiguration `json:"aws,omitempty,omitzero"`
 

@@ -61,6 +61,9 @@ type GPUNodeReport struct {
 	// +listType=set
 	ActivePods []types.UID `json:"activePods,omitempty"`
 
+	// Utilization says how busy the pods kept the GPUs in the last minute. It is missing if that is unknown.
+	Utilization *GPUUtilization `json:"utilization,omitempty"`
+
 	// BootID identifies the current boot of the node. An unhealthy GPU stays unhealthy until the node reboots.
 	//
 	// +kubebuilder:validation:MaxLength=64
@@ -70,6 +73,14 @@ type GPUNodeReport struct {
 	//
 	// +kubebuilder:validation:MaxLength=1024
 	Problem string `json:"problem,omitempty"`
+}
+
+// GPUUtilization says how busy the pods of a node keep its GPUs.
+type GPUUtilization struct {
+	// Pods has the utilization by the UID of the pod, in percent of one GPU. Pods that used no GPU are left out.
+	//
+	// +kubebuilder:validation:MaxProperties=1024
+	Pods map[string]int32 `json:"pods,omitempty"`
 }
 
 // GPU is a GPU of a node.

@@ -38,6 +38,7 @@ func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 	v.workloadKinds(field.NewPath("workloadKinds"))
 	v.rayTLS(field.NewPath("ray", "tls"))
 	v.webhook(field.NewPath("webhook"))
+	v.daemonSet(c.DCGMExporter, field.NewPath("dcgmExporter"))
 	v.aws(field.NewPath("aws"))
 	v.objectName(c.LeaderElection.Namespace, field.NewPath("leaderElection", "namespace"))
 	v.objectName(c.LeaderElection.Name, field.NewPath("leaderElection", "name"))

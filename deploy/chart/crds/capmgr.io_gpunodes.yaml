@@ -149,6 +149,19 @@ spec:
               or a GPU. kubectl get shows it.
             maxLength: 1024
             type: string
+          utilization:
+            description: Utilization says how busy the pods kept the GPUs in the last
+              minute. It is missing if that is unknown.
+            properties:
+              pods:
+                additionalProperties:
+                  format: int32
+                  type: integer
+                description: Pods has the utilization by the UID of the pod, in percent
+                  of one GPU. Pods that used no GPU are left out.
+                maxProperties: 1024
+                type: object
+            type: object
         type: object
     served: true
     storage: true
