@@ -25,7 +25,7 @@ import (
 type suspender struct {
 	*environment
 	ray *rayClient
-	// heads is nil if Ray heads are not polled. In that case, no cluster counts as idle.
+	// heads is nil if Ray heads are not polled. In that case, only the clusters of finished RayJobs count as idle.
 	heads RayHeads
 }
 
@@ -116,6 +116,9 @@ func (s *suspender) checkSuspendable(u *unstructured.Unstructured, step plan.Sus
 	if g != nil && slices.ContainsFunc(g.Members, usesGPUs) {
 		return stalef("its GPUs are in use")
 	}
+	if g != nil && g.IsAbandoned() && !s.hasDriver(cluster) {
+		return nil // The job has finished, so Ray does not have to confirm the idleness.
+	}
 	if !s.isClusterIdle(cluster) {
 		return stalef("not idle, or the Ray head does not answer")
 	}
@@ -147,6 +150,15 @@ func (s *suspender) isClusterIdle(uid string) bool {
 	status, ok := s.heads.Last(uid)
 	return ok && status.Fresh(s.now(), gcs.FreshWithin) && len(status.State.Nodes) > 0 && status.State.Drivers.Use == snapshot.NotInUse &&
 		!status.State.HasWork() && demand.BacklogOf(&status.State, nil).Feasible == ""
+}
+
+// hasDriver reports whether the Ray head has recently said that a program is connected. That may be newer than the last snapshot.
+func (s *suspender) hasDriver(uid string) bool {
+	if s.heads == nil {
+		return false
+	}
+	status, ok := s.heads.Last(uid)
+	return ok && status.Fresh(s.now(), gcs.FreshWithin) && status.State.Drivers.Use == snapshot.InUse
 }
 
 // checkResumable returns a stale error unless an object is suspended and capmgr is the one that should resume it.

@@ -114,6 +114,38 @@ func TestSuspendIdleRayJob(t *testing.T) {
 	}
 }
 
+func TestSuspendClusterOfFinishedRayJob(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*rayEnv)
+		want   bool
+	}{
+		"head unavailable": {func(s *rayEnv) { s.unavailable = true }, true},
+		"head not queried": {func(s *rayEnv) { s.Heads = nil }, true},
+		"driver connected": {func(s *rayEnv) { s.drivers.Use = snapshot.InUse }, false},
+		"GPU in use":       {(*rayEnv).useGPU, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			job := rayJob(func(j *rayv1.RayJob) {
+				j.Labels, j.Status.RayClusterName = map[string]string{v1alpha1.QueueLabel: "q"}, "rc"
+				j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusComplete
+			})
+			s := newRayEnv(t, rayCluster(1, func(rc *rayv1.RayCluster) {
+				rc.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(job, rayv1.GroupVersion.WithKind("RayJob"))}
+			}))
+			s.Cache.RayJobs().OnAdd(job, false)
+			s.Cache.Advance(noon)
+			tc.change(s)
+			gang := snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayJob", Namespace: "ml", Name: "job", UID: "job-uid"}
+			if err := s.run(t, plan.Suspend{Gang: gang, Object: owner, Mode: snapshot.SuspendedIdle}); err != nil {
+				t.Fatal(err)
+			}
+			if got := ptr.Deref(s.cluster(t).Spec.Suspend, false); got != tc.want {
+				t.Errorf("got suspended %t, want %t", got, tc.want)
+			}
+		})
+	}
+}
+
 func TestSuspendRayCluster(t *testing.T) {
 	of := func(kind string) func(*rayv1.RayCluster) {
 		return func(rc *rayv1.RayCluster) {

@@ -67,7 +67,7 @@ func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []pl
 		switch {
 		case hasPassed(policy.RunsUntil(g)):
 			step.Mode = snapshot.SuspendedAtMaxRuntime
-		case hasPassed(idleSuspensionAt(g, policy)) && !s.Now.Before(g.Ray.FieldConflictUntil) && !g.Ray.Status.HasWork && atMinimum(g):
+		case hasPassed(idleSuspensionAt(g, policy)) && !s.Now.Before(g.Ray.FieldConflictUntil) && hasWoundDown(g):
 			step.Mode = snapshot.SuspendedIdle
 		default:
 			continue
@@ -97,6 +97,12 @@ func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Tim
 		}
 	}
 	return at
+}
+
+// hasWoundDown reports whether the suspension of an idle gang is the only step left. An abandoned cluster does not wait for Ray to drain
+// its elastic workers, because its head may never answer.
+func hasWoundDown(g *snapshot.Gang) bool {
+	return g.IsAbandoned() || (!g.Ray.Status.HasWork && atMinimum(g))
 }
 
 // atMinimum reports whether every worker group that capmgr resizes is at its minimum, and has no workers that are being deleted.

@@ -23,6 +23,7 @@ type gangRecord struct {
 
 	preemptedFor string // See snapshot.Gang.
 	resumedAt    time.Time
+	endSeenAt    time.Time // This stands in for the end of a RayJob whose status has no time.
 	startBackoff *startBackoff
 	falseStarts  falseStarts
 	volumes      awaitedVolumes
@@ -151,6 +152,7 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, s *sn
 		r.setMayRunUntil(g, s)
 		r.setWaitingSince(g, before, now)
 		r.setGPUsUsedUntil(g, now)
+		r.setUseAfterEnd(g, now, isBefore)
 	})
 }
 

@@ -35,6 +35,9 @@ type SavedGang struct {
 	// UsesGPUs is true while a gang with an idle timeout is seen to use its GPUs, and GPUsUsedUntil is when that ended.
 	UsesGPUs      bool      `json:"usesGPUs,omitempty"`
 	GPUsUsedUntil time.Time `json:"gpusUsedUntil,omitzero"`
+	// UsedAfterEnd is true while something shows that the cluster of a finished RayJob is in use, and UsedUntil is when that ended.
+	UsedAfterEnd bool      `json:"usedAfterEnd,omitempty"`
+	UsedUntil    time.Time `json:"usedUntil,omitzero"`
 	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
 	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`

@@ -341,6 +341,7 @@ type Pod struct {
 	GPUsInUse bool
 	// GPUsUnusedSince is when the pod's processes stopped using its GPUs. It is zero if they use them, or if that is unknown.
 	GPUsUnusedSince time.Time
+	GPUUtilization  Utilization
 
 	// Terminating is true if the pod has been deleted but is not gone yet. It still occupies its node and counts against the limit of its
 	// queue, but no longer against the quota.

@@ -37,8 +37,10 @@ const ReclaimNotice = 10 * time.Minute
 type Idleness struct {
 	// Since is when the last of its GPUs went idle.
 	Since time.Time
-	// Confirmed is true if Ray also reports that nothing runs. Without that, the workload may be in a phase that only needs
-	// CPUs, so it may be reported but not stopped.
+	// KnownSince is when the measurements first allowed a warning. It is zero if the idleness does not depend on them.
+	KnownSince time.Time
+	// Confirmed is true if Ray also reports that nothing runs, or if the work has finished. Without that, the workload may be in a phase
+	// that only needs CPUs, so it may be reported but not stopped.
 	Confirmed bool
 	// UnattendedSince is like Since, but is zero while a driver is connected or might be, and starts again when the last one disconnects.
 	UnattendedSince time.Time
@@ -46,41 +48,68 @@ type Idleness struct {
 	MayRunUntil time.Time
 }
 
-// Idleness judges whether a gang is idle from what capmgr-agent and Ray report. All of its GPUs must be unused, and a Ray cluster must have
-// no work for its workers. A gang never counts as idle because data is missing, and a service does not count as idle because it gets
-// no requests.
+// Idleness judges whether a gang is idle. Either all of its GPUs are measured as unused, or it is the abandoned cluster of a RayJob. A
+// gang never counts as idle because data is missing, and a service does not count as idle because it gets no requests.
 func (g *Gang) Idleness() Idleness {
-	var idle Idleness
+	idle := g.measuredIdleness()
+	if !g.Ray.AbandonedSince.IsZero() {
+		idle = g.idlenessAfterEnd()
+	}
+	if idle.Since.IsZero() || g.Serves() || g.Ray.NeedsAllPodsToStart {
+		return Idleness{}
+	}
+	idle.MayRunUntil = g.MayRunUntil
+	return idle
+}
+
+// PresumedIdleness is like Idleness, but assumes that a Ray head which cannot be asked would confirm the idleness. If it has to, what
+// follows from the result is an upper bound. It is meant for estimates, and must never be used to stop a workload.
+func (g *Gang) PresumedIdleness() (idle Idleness, isUpperBound bool) {
+	idle = g.Idleness()
+	if idle.Since.IsZero() || g.Ray.Cluster.UID == "" || g.RayAnswers() {
+		return idle, false
+	}
+	idle.Confirmed, idle.UnattendedSince = true, idle.Since
+	return idle, true
+}
+
+func (p *Pod) holdsGPUs() bool { return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 }
+
+// measuredIdleness returns what the measurements show, and how much of it Ray confirms.
+func (g *Gang) measuredIdleness() (idle Idleness) {
 	for _, p := range g.Members {
 		switch {
-		case p.Node == "" || p.Terminating || p.Request.MilliGPU == 0:
+		case !p.holdsGPUs():
 		case p.GPUUse() != NotInUse:
 			return Idleness{}
 		default:
 			idle.Since = later(idle.Since, p.GPUsUnusedSince)
+			idle.KnownSince = idle.Since.Add(UnusedAfter)
 		}
 	}
-	switch workersIdleSince, use := g.RayWorkersIdleSince(); {
-	case idle.Since.IsZero() || g.Serves() || g.Ray.NeedsAllPodsToStart:
-		return Idleness{}
-	case g.Ray.Cluster.UID == "" || g.onlyRequestsResources():
+	if idle.Since.IsZero() || g.RayIdleSince().IsZero() || g.Ray.Status.HasWork {
 		return idle
-	case use == RayUnused && g.RayIdleSince().IsZero(): // What runs on the head may be work, or an actor that was left behind.
-		return Idleness{Since: later(idle.Since, workersIdleSince)}
-	case g.RayIdleSince().IsZero() || g.Ray.Status.HasWork:
-		return Idleness{}
 	}
-	idle = Idleness{Since: later(idle.Since, g.RayIdleSince()), Confirmed: true, MayRunUntil: g.MayRunUntil}
+	idle.Since, idle.Confirmed = later(idle.Since, g.RayIdleSince()), true
 	if since := g.RayUnattendedSince(); !since.IsZero() {
 		idle.UnattendedSince = later(idle.Since, since)
 	}
 	return idle
 }
 
-// onlyRequestsResources reports whether a Ray cluster has no work, and keeps its workers only because a driver has asked for them.
-func (g *Gang) onlyRequestsResources() bool {
-	_, use := g.RayWorkersIdleSince()
-	return use == RayResourcesRequested && !g.Ray.Status.HasWork
+// idlenessAfterEnd needs no measurement, because the end of the job is the evidence.
+func (g *Gang) idlenessAfterEnd() Idleness {
+	if !slices.ContainsFunc(g.Members, (*Pod).holdsGPUs) {
+		return Idleness{}
+	}
+	since := g.Ray.AbandonedSince
+	for _, p := range g.Members {
+		since = later(since, p.Started) // The owner may have resumed the cluster.
+	}
+	if g.Ray.Status != nil {
+		since = later(since, g.Ray.Status.LastDriverEnded) // A short program may have run between two reports.
+	}
+	return Idleness{Since: since, Confirmed: true, UnattendedSince: since}
 }
 
 // SuspensionPreventedAt returns when the idle timeout would suspend a gang that holds idle GPUs, if no driver and nothing on its head
@@ -89,9 +118,7 @@ func (g *Gang) SuspensionPreventedAt() time.Time {
 	if g.Ray.IdleTimeout == 0 {
 		return time.Time{}
 	}
-	holdsIdleGPUs := func(p *Pod) bool {
-		return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 && !p.RayNode.IdleSince.IsZero()
-	}
+	holdsIdleGPUs := func(p *Pod) bool { return p.holdsGPUs() && !p.RayNode.IdleSince.IsZero() }
 	since, use := g.RayWorkersIdleSince()
 	if use != RayUnused || !g.RayUnattendedSince().IsZero() || !slices.ContainsFunc(g.Members, holdsIdleGPUs) {
 		return time.Time{}
@@ -114,7 +141,7 @@ func (p IdlePolicy) ReportAt(idle Idleness) time.Time {
 	if idle.Since.IsZero() || p.After == 0 {
 		return time.Time{}
 	}
-	return idle.Since.Add(p.After)
+	return later(idle.Since.Add(p.After), idle.KnownSince)
 }
 
 // ReclaimAt returns the earliest time at which the GPUs of an idle workload may be taken back, or zero if they may not.

@@ -44,6 +44,9 @@ type RayWorkload struct {
 	IdleTermination IdleTermination
 	// GPUsUsedUntil is when the measurements last stopped showing any use of the GPUs. It is set only if there is an IdleTimeout.
 	GPUsUsedUntil time.Time
+	// UsedAfterEnd is true while the cluster of a finished RayJob is in use. Otherwise, AbandonedSince is when the job or that use ended.
+	UsedAfterEnd   bool
+	AbandonedSince time.Time
 	// SuspendedWhenIdle is true if Ray's autoscaler suspended the cluster because it was idle.
 	SuspendedWhenIdle bool
 

@@ -131,7 +131,9 @@ func finishedTexts(g *gang.Info) resultTexts {
 	if gpus := g.Allocated.MilliGPU; gpus > 0 {
 		t.message = message.Format("%s, and its pods still hold %s", t.message, snapshot.FormatGPUs(gpus))
 		t.advice = message.Plain("Delete it when you no longer need its logs")
-		if !g.NonPreemptible {
+		if !g.IsAbandoned() {
+			t.message = t.message.Then("Its Ray cluster is still in use")
+		} else if !g.NonPreemptible {
 			t.nextAction = message.Plain("It will be evicted as soon as another workload needs its GPUs")
 		}
 	}

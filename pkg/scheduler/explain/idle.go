@@ -1,6 +1,7 @@
 package explain
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -38,8 +39,10 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	hasPassed := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
 	switch {
 	case hasPassed(policy.ReportAt(idle)):
-		warn(s, IdleGPUs, followedBy(message.Format("its GPUs have been idle since %s", date(idle.Since)), reclaimText(g, policy, idle)))
-		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
+		warn(s, IdleGPUs, followedBy(idleSinceText(g, idle), reclaimText(g, policy, idle)))
+		if g.End == nil { // The status of a finished gang already has such advice.
+			s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
+		}
 	case hasPassed(g.SuspensionPreventedAt()):
 		since := g.SuspensionPreventedAt().Add(-2 * g.Ray.IdleTimeout)
 		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work for them since %s", date(since)))
@@ -47,6 +50,16 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	case len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now):
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}
+}
+
+// idleSinceText does not call a Ray cluster idle if its workers may be busy with their CPUs.
+func idleSinceText(g *gang.Info, idle snapshot.Idleness) message.Text {
+	_, use := g.RayWorkersIdleSince()
+	workersAreIdle := use == snapshot.RayUnused || use == snapshot.RayResourcesRequested
+	if idle.Confirmed || workersAreIdle || g.Ray.Cluster.UID == "" {
+		return message.Format("its GPUs have been idle since %s", date(idle.Since))
+	}
+	return message.Format("it has not used its GPUs since %s", date(idle.Since))
 }
 
 // maxRuntimeText says what happens to a gang when it reaches the maximum runtime of its queue.
@@ -64,20 +77,49 @@ func reclaimText(g *gang.Info, policy snapshot.IdlePolicy, idle snapshot.Idlenes
 	if at.IsZero() {
 		return message.Text{}
 	}
-	what := "its elastic workers are removed"
-	switch suspendable := policy.SuspendableAt(idle); {
-	case g.Ray.Suspendable.UID == "":
+	suspendable := policy.SuspendableAt(idle)
+	canSuspend := g.Ray.Suspendable.UID != ""
+	var what string
+	switch {
+	case losesIdleWorkers(g, policy):
+		what = "its elastic workers are removed"
+		if canSuspend {
+			what += laterSuspensionText(g, at, suspendable)
+		}
+	case !canSuspend:
+		return message.Text{}
 	case suspendable.IsZero():
-		what += ", but it is not suspended while " + driverTexts[g.Ray.Status.Drivers]
-	case suspendable.After(at):
-		what += ", and after " + clock(suspendable) + " it is suspended"
+		return message.Format("it is not suspended while %s", driverTexts[g.Ray.Status.Drivers])
+	case policy.Action == snapshot.ReclaimAlways:
+		at, what = suspendable, "it is suspended soon after"
 	default:
-		what += ", and then it is suspended"
+		at, what = suspendable, "it is suspended"
 	}
 	if policy.Action == snapshot.ReclaimWhenNeeded {
 		return message.Format("if another workload needs them after %s, %s", clock(at), what)
 	}
 	return message.Format("unless it gets work by %s, %s", clock(at), what)
+}
+
+// losesIdleWorkers reports whether capmgr removes workers from an idle gang before it suspends the gang. It leaves the workers of Ray's
+// autoscaler alone, and a finished gang makes room for others only as a whole.
+func losesIdleWorkers(g *gang.Info, policy snapshot.IdlePolicy) bool {
+	goesAsWhole := g.End != nil && policy.Action == snapshot.ReclaimWhenNeeded
+	hasElasticWorkers := func(grp snapshot.Subgroup) bool {
+		return grp.Workers != nil && grp.Workers.Replicas > scaling.IdleReplicas(g.Gang, &grp)
+	}
+	return g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !goesAsWhole && slices.ContainsFunc(g.Groups, hasElasticWorkers)
+}
+
+// laterSuspensionText continues the sentence that announces the removal of workers.
+func laterSuspensionText(g *gang.Info, removal, suspendable time.Time) string {
+	switch {
+	case suspendable.IsZero():
+		return ", but it is not suspended while " + driverTexts[g.Ray.Status.Drivers]
+	case suspendable.After(removal):
+		return ", and after " + clock(suspendable) + " it is suspended"
+	}
+	return ", and then it is suspended"
 }
 
 // IdleTooLong says why the GPUs of a gang are reclaimed although nobody waits for them.
@@ -96,6 +138,8 @@ func suspensionText(s *snapshot.Snapshot, step plan.Suspend) message.Text {
 	switch policy := scaling.IdlePolicyOf(s, g); {
 	case step.Mode == snapshot.SuspendedAtMaxRuntime:
 		return message.Format("it has run for the %s that %s allows", policy.MaxRuntime, message.Queue(g.Queue))
+	case g.IsAbandoned() && g.RayUnattendedSince().IsZero(): // Only the policy acts without Ray's confirmation.
+		return IdleTooLong(g, policy)
 	case g.Ray.IdleTimeout > 0 && s.Now.Sub(g.RayUnattendedSince()) >= 2*g.Ray.IdleTimeout:
 		return message.Format("idle for %s", 2*g.Ray.IdleTimeout)
 	default:

@@ -1,0 +1,45 @@
+package state
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+const (
+	// traceOfJob is how long after the end of a job the measurements may still show the job's own work.
+	traceOfJob = snapshot.InUseFor + time.Minute
+	// pauseInUse is how long the cluster of a finished job still counts as being in use after the last sign of that. It bridges the time
+	// between two programs, a head that is too busy to answer, and a restart of the manager.
+	pauseInUse = 5 * time.Minute
+)
+
+// setUseAfterEnd judges whether somebody still uses the cluster that a finished RayJob has left behind.
+func (r *gangRecord) setUseAfterEnd(g *snapshot.Gang, now time.Time, isBefore func(time.Time) bool) {
+	if g.End == nil || g.Ray.Cluster.UID == "" || g.Suspended {
+		r.saved.UsedAfterEnd, r.saved.UsedUntil, r.endSeenAt = false, time.Time{}, time.Time{}
+		return
+	}
+	r.endSeenAt = cmp.Or(r.endSeenAt, now)
+	ended := cmp.Or(g.End.At, r.endSeenAt)
+	traceEnds := ended.Add(traceOfJob)
+	usesGPUs := func(p *snapshot.Pod) bool {
+		hasStopped := p.GPUUtilization.Measured && p.GPUUtilization.Percent == 0
+		mayBeTrace := hasStopped && isBefore(traceEnds)
+		return p.GPUsInUse && !mayBeTrace
+	}
+	switch {
+	case g.RayShowsUse() || slices.ContainsFunc(g.Members, usesGPUs):
+		r.saved.UsedAfterEnd, r.saved.UsedUntil = true, time.Time{}
+	case r.saved.UsedAfterEnd:
+		r.saved.UsedAfterEnd, r.saved.UsedUntil = false, now
+	}
+	mayContinue := r.saved.UsedUntil.After(traceEnds) || !g.RayAnswers()
+	isPaused := mayContinue && isBefore(r.saved.UsedUntil.Add(pauseInUse))
+	g.Ray.UsedAfterEnd = r.saved.UsedAfterEnd || isPaused
+	if !g.Ray.UsedAfterEnd {
+		g.Ray.AbandonedSince = cmp.Or(r.saved.UsedUntil, ended)
+	}
+}
