@@ -40,6 +40,7 @@ type Monitor struct {
 	active map[types.UID]time.Time // This is when each pod last used a GPU.
 	gap    error                   // This is why the use of a GPU last could not be observed.
 	gapAt  time.Time
+	meter  meter
 
 	driverVersion    string
 	driverErrorSince *metav1.Time
@@ -63,6 +64,7 @@ func New(
 	lib nvml.Interface, bootID string, last *v1alpha1.GPUNodeReport, podOf func(pid uint32) types.UID, log *slog.Logger,
 ) *Monitor {
 	m := &Monitor{lib: lib, podOf: podOf, log: log, bootID: bootID, active: map[types.UID]time.Time{}}
+	m.meter.reading = map[types.UID]float64{}
 	if last == nil || last.BootID != bootID {
 		return m
 	}
@@ -127,6 +129,7 @@ func (m *Monitor) read() v1alpha1.GPUNodeReport {
 	}
 	maps.DeleteFunc(m.active, func(_ types.UID, last time.Time) bool { return time.Since(last) >= activeFor })
 	report.ActivePods = slices.Sorted(maps.Keys(m.active))
+	report.Utilization = m.meter.finishReading(report.ActivePods)
 	report.Problem = report.DriverError
 	for _, g := range report.GPUs {
 		report.Problem = cmp.Or(report.Problem, g.Problem)

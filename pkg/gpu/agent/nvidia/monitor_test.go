@@ -393,6 +393,31 @@ func TestActivePods(t *testing.T) {
 	}
 }
 
+func TestUtilization(t *testing.T) {
+	stop := func(n *node) { n.gpus[0].working = nil }
+	for name, tt := range map[string]struct {
+		samples nvml.Return
+		changes []change
+		want    string
+	}{
+		"a pod with two GPUs":      {want: "&{map[pod-7:100 pod-8:50]}"},
+		"half of the last minute":  {changes: []change{{90 * time.Second, stop}}, want: "&{map[pod-7:75 pod-8:25]}"},
+		"before the last minute":   {changes: []change{{time.Minute, stop}}, want: "&{map[pod-7:50]}"},
+		"not measured per process": {samples: nvml.ERROR_NOT_SUPPORTED, want: "<nil>"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNode(2)
+				n.gpus[0].working, n.gpus[1].working = []uint32{7, 8}, []uint32{7}
+				n.gpus[0].samples, n.changes = tt.samples, tt.changes
+				if got := fmt.Sprint(n.run(t, nil, 140*time.Second).Utilization); got != tt.want {
+					t.Errorf("got %s, want %s", got, tt.want)
+				}
+			})
+		})
+	}
+}
+
 func TestUnknownUse(t *testing.T) {
 	repair := func(n *node) { n.gpus[0].samples = nvml.SUCCESS }
 	for name, tt := range map[string]struct {

@@ -11,42 +11,50 @@ import (
 
 // findActivePods records which pods have used the GPU since the last reading.
 func (m *Monitor) findActivePods(g *gpu, device nvml.Device) {
-	for _, pid := range m.activeProcesses(g, device) {
+	for pid, percent := range m.activeProcesses(g, device) {
 		if uid := m.podOf(pid); uid != "" {
 			m.active[uid] = time.Now()
+			m.meter.reading[uid] += percent
 		} else { // The process may have ended since the driver sampled it, so it may have belonged to any pod.
 			m.recordGap(fmt.Errorf("the pod of a process that uses %s was not found", g.UUID))
 		}
 	}
 }
 
-// activeProcesses returns the processes that have used the GPU since the last reading. If the GPU does not report usage per process,
-// as with MIG, every process on it counts as active.
-func (m *Monitor) activeProcesses(g *gpu, device nvml.Device) (pids []uint32) {
+// activeProcesses returns the processes that have used the GPU since the last reading, with their utilization in percent. If the GPU
+// does not report usage per process, as with MIG, every process on it counts as active.
+func (m *Monitor) activeProcesses(g *gpu, device nvml.Device) map[uint32]float64 {
+	active := map[uint32]float64{}
 	samples, result := device.GetProcessUtilization(g.seenUsage)
 	switch result {
 	case nvml.SUCCESS:
+		counts := map[uint32]float64{}
 		for _, s := range samples {
+			counts[s.Pid]++
 			if s.SmUtil > 0 || s.MemUtil > 0 || s.EncUtil > 0 || s.DecUtil > 0 {
-				pids = append(pids, s.Pid)
+				active[s.Pid] += float64(min(s.SmUtil, 100))
 			}
 			g.seenUsage = max(g.seenUsage, s.TimeStamp)
 		}
-		return pids
+		for pid := range active {
+			active[pid] /= counts[pid]
+		}
+		return active
 	case nvml.ERROR_NOT_FOUND: // No process has used the GPU.
 		return nil
 	case nvml.ERROR_NOT_SUPPORTED:
 	default:
 		m.recordGap(fmt.Errorf("read the utilization of %s: %w", g.UUID, result))
 	}
+	m.meter.hasGap = true
 	processes, result := device.GetComputeRunningProcesses()
 	if result != nvml.SUCCESS { // With MIG, this call requires privileges.
 		m.recordGap(fmt.Errorf("list the processes of %s: %w", g.UUID, result))
 	}
 	for _, p := range processes {
-		pids = append(pids, p.Pid)
+		active[p.Pid] = 0
 	}
-	return pids
+	return active
 }
 
 // recordGap records that a pod may have used a GPU without being seen.
