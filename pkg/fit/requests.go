@@ -46,13 +46,29 @@ func amounts(list corev1.ResourceList) snapshot.Resources {
 		MilliGPU: milliUnits(&devices),
 	}
 	for name := range list {
-		profile, isMIG := strings.CutPrefix(string(name), migPrefix)
-		if isMIG && profile != "" && '1' <= profile[0] && profile[0] <= '9' {
+		if size := migSlices(name); size > 0 {
 			devices = list[name]
-			r.MilliGPU = min(r.MilliGPU+int64(profile[0]-'0')*milliUnits(&devices), maxAmount)
+			r.MilliGPU = min(r.MilliGPU+size*milliUnits(&devices), maxAmount)
 		}
 	}
 	return r
+}
+
+// ExtraMIGSlices returns by how much the GPUs in Requests exceed the number of devices, because MIG devices count once for each slice.
+func ExtraMIGSlices(pod *corev1.Pod) (extra int64) {
+	for name, devices := range podRequests(pod, resource.PodResourcesOptions{}) {
+		extra += max(0, migSlices(name)-1) * wholeUnits(&devices)
+	}
+	return extra
+}
+
+// migSlices returns the compute slices of a MIG resource, or 0 for any other resource.
+func migSlices(name corev1.ResourceName) int64 {
+	profile, isMIG := strings.CutPrefix(string(name), migPrefix)
+	if isMIG && profile != "" && '1' <= profile[0] && profile[0] <= '9' {
+		return int64(profile[0] - '0')
+	}
+	return 0
 }
 
 // WholeGPUs returns the GPUs in a resource list that are not MIG devices, in thousandths.

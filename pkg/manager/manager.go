@@ -24,6 +24,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute"
+	"github.com/capmgr/capmgr/pkg/gpu/dcgm"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/manager/loop"
@@ -121,7 +122,7 @@ func (r replica) assemble(ctx context.Context, pages *uiServer, addRole role) er
 	recorder := r.newRecorder(cluster)
 	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
 	return errors.Join(r.mgr.Add(cluster), r.mgr.Add(standby), r.mgr.Add(recorder), pages.add(r.mgr, recorder),
-		r.mgr.AddReadyzCheck("synced", cluster.ready), addRole(r, cluster, recorder, pages))
+		r.mgr.AddReadyzCheck("synced", cluster.ready), r.addDCGMMonitor(cluster), addRole(r, cluster, recorder, pages))
 }
 
 // watchCluster returns the cache together with the informers that will fill it.
@@ -152,6 +153,14 @@ func (r replica) addRayMonitor(cluster *clusterState, readToken gcs.TokenReader)
 		return nil, err
 	}
 	return monitor, r.mgr.Add(monitor)
+}
+
+// addDCGMMonitor adds the polling of dcgm-exporter, if the configuration names one.
+func (r replica) addDCGMMonitor(cluster *clusterState) error {
+	if r.config.DCGMExporter == nil {
+		return nil
+	}
+	return r.mgr.Add(&dcgm.Monitor{Cache: cluster.cache, Log: r.mgr.GetLogger(), Polled: metrics.RecordDCGMPoll})
 }
 
 // stateConfigMap returns the name of the ConfigMap in which the leader persists state.

@@ -24,7 +24,7 @@ var (
 	unmanagedGPUs = prometheus.NewDesc("capmgr_unmanaged_gpus",
 		"GPUs that are used by pods of other schedulers.", []string{"namespace"}, nil)
 	unusedGPUs = prometheus.NewDesc("capmgr_unused_gpus",
-		"GPUs of running pods that have not used them for ten minutes, as capmgr-agent reports.",
+		"GPUs of running pods that have not used them for ten minutes, as capmgr-agent or dcgm-exporter reports.",
 		[]string{"queue"}, nil)
 	unhealthyGPUs = prometheus.NewDesc("capmgr_unhealthy_gpus",
 		"Unhealthy GPUs of a node group, as capmgr-agent reports.", []string{"node_group"}, nil)

@@ -84,6 +84,11 @@ var (
 		Help: "Polls of the heads of RayClusters by outcome: ok or error.",
 	}, []string{"outcome"}))
 
+	dcgmPolls = register(prometheus.NewCounterVec(prometheus.CounterOpts{
+		Name: "capmgr_dcgm_exporter_polls_total",
+		Help: "Polls of the pods of dcgm-exporter by outcome: ok or error.",
+	}, []string{"outcome"}))
+
 	lastCycle = register(&cycleGauges{})
 )
 
@@ -168,6 +173,11 @@ func RecordInterruption(kind string) {
 // RecordRayHeadPoll records a poll of the head of a RayCluster.
 func RecordRayHeadPoll(err error) {
 	rayHeadPolls.WithLabelValues(outcomeOf(err)).Inc()
+}
+
+// RecordDCGMPoll records a poll of a pod of dcgm-exporter.
+func RecordDCGMPoll(err error) {
+	dcgmPolls.WithLabelValues(outcomeOf(err)).Inc()
 }
 
 func outcomeOf(err error) string {

@@ -190,6 +190,7 @@ func TestNames(t *testing.T) {
 	RecordScheduledGang("team", time.Minute)
 	RecordCloudRequest("LaunchInstances", nil)
 	RecordRayHeadPoll(nil)
+	RecordDCGMPoll(nil)
 	RecordLedger(map[ledger.Account]*ledger.Counts{{Queue: "team"}: {}}, nil, nil)
 	RecordInterruption(cloud.SpotInterruption)
 	RecordNodeStartups([]plan.Boot{{Group: "g5", Duration: time.Minute}})

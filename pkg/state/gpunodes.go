@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 
@@ -22,21 +23,30 @@ type gpuCache struct {
 	reports     map[string]*v1alpha1.GPUNode // reports is indexed by node. It is empty if the agent is not installed.
 	readyAgents map[string][]types.UID       // readyAgents is indexed by node. A node can have two agents during a rollout.
 	leastMemory int64                        // leastMemory is the memory of the smallest GPU in bytes, or 0 if it is unknown.
+
+	exported map[string]map[types.UID]exportedUse // exported is indexed by node and pod. It is empty without dcgm-exporter.
 }
 
 func newGPUCache(t *tracker, s *settings, last *lastSnapshot, pods *podCache, nodes *nodeCache, groups *cloudCache) *gpuCache {
 	return &gpuCache{
 		tracker: t, settings: s, last: last, pods: pods, nodes: nodes, groups: groups,
 		reports: map[string]*v1alpha1.GPUNode{}, readyAgents: map[string][]types.UID{},
+		exported: map[string]map[types.UID]exportedUse{},
 	}
 }
 
 // GPUNodes returns the event handler for GPUNodes.
 func (c *gpuCache) GPUNodes() cache.ResourceEventHandler {
 	return handler(func(n *v1alpha1.GPUNode) {
-		c.change(func() {
+		c.changeIf(func() bool {
+			old := c.reports[n.Name]
+			c.changeMeasurements(n.Name, func() { c.reports[n.Name] = n })
+			if old != nil && equalExceptUtilization(old.GPUNodeReport, n.GPUNodeReport) {
+				return false // Every busy node sends such a report once a minute.
+			}
 			c.markNode(n.Name)
-			c.changeMeasurements(n.Name, func() { c.reports[n.Name], c.stale.gpuMemory = n, true })
+			c.stale.gpuMemory = true
+			return true
 		})
 	}, func(n *v1alpha1.GPUNode) {
 		c.change(func() {
@@ -44,6 +54,11 @@ func (c *gpuCache) GPUNodes() cache.ResourceEventHandler {
 			c.changeMeasurements(n.Name, func() { delete(c.reports, n.Name) })
 		})
 	})
+}
+
+func equalExceptUtilization(a, b v1alpha1.GPUNodeReport) bool {
+	a.Utilization = b.Utilization
+	return equality.Semantic.DeepEqual(a, b)
 }
 
 // brokenNodes returns the nodes in node groups with autoRepair that have a GPU which needs repair.

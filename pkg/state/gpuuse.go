@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -11,19 +13,41 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// measuredUse returns whether a pod on a node has used a GPU in the last minutes. Everything that capmgr knows about the use of GPUs
-// comes from here.
-func (c *gpuCache) measuredUse(node string, pod types.UID) snapshot.Use {
-	report := c.reports[node]
-	switch {
-	case report == nil || len(c.readyAgents[node]) == 0 || report.DriverError != "":
-		return snapshot.UseUnknown
-	case slices.Contains(report.ActivePods, pod):
-		return snapshot.InUse
-	case mayMissPods(report):
-		return snapshot.UseUnknown
+// measurement is what a source says about the GPUs of a pod.
+type measurement struct {
+	use         snapshot.Use
+	utilization snapshot.Utilization
+}
+
+func percentOf(value float64) snapshot.Utilization {
+	return snapshot.Utilization{Measured: true, Percent: int(math.Ceil(min(max(value, 0), 100)))}
+}
+
+// measure combines what capmgr-agent and dcgm-exporter say about a pod. Everything that capmgr knows about the use of GPUs comes from
+// here. The agent's utilization is preferred, because the agent can tell the pods on a shared GPU apart.
+func (c *gpuCache) measure(p *snapshot.Pod) measurement {
+	agent, exporter := c.measureByAgent(p), c.exported[p.Node][types.UID(p.UID)]
+	if exporter.use > agent.use {
+		return exporter.measurement
 	}
-	return snapshot.NotInUse
+	return measurement{agent.use, cmp.Or(agent.utilization, exporter.utilization)}
+}
+
+func (c *gpuCache) measureByAgent(p *snapshot.Pod) (m measurement) {
+	report := c.reports[p.Node]
+	if report == nil || len(c.readyAgents[p.Node]) == 0 || report.DriverError != "" {
+		return m
+	}
+	if !mayMissPods(report) {
+		m.use = snapshot.NotInUse
+		if report.Utilization != nil && p.Request.MilliGPU > 0 {
+			m.utilization = percentOf(float64(report.Utilization.Pods[p.UID]) * 1000 / float64(p.Request.MilliGPU))
+		}
+	}
+	if slices.Contains(report.ActivePods, types.UID(p.UID)) {
+		m.use = snapshot.InUse
+	}
+	return m
 }
 
 // mayMissPods reports whether the list of active pods may be incomplete. The report does not say which pod has which GPU, so that affects
@@ -40,23 +64,26 @@ func (c *gpuCache) GPUUse(uid types.UID) snapshot.Use {
 	if p == nil {
 		return snapshot.UseUnknown
 	}
-	return c.measuredUse(p.object.Spec.NodeName, uid)
+	return c.measure(&snapshot.Pod{UID: string(uid), Node: p.object.Spec.NodeName}).use
 }
 
-// changeMeasurements applies a change to the inputs of measuredUse, and marks the pods of the node that it affects.
-func (c *gpuCache) changeMeasurements(node string, apply func()) {
-	before := map[*pod]snapshot.Use{}
-	for _, published := range c.last.podsOnNode[node] {
-		if p := c.pods.byUID[types.UID(published.UID)]; p != nil {
-			before[p] = c.measuredUse(node, p.object.UID)
-		}
+// changeMeasurements applies a change to the inputs of measure, and marks the pods of the node that it affects. It reports whether the use
+// of a pod has changed. A new utilization alone is not worth a scheduling cycle, and can wait for the next one.
+func (c *gpuCache) changeMeasurements(node string, apply func()) (useChanged bool) {
+	pods := c.last.podsOnNode[node]
+	before := make([]measurement, len(pods))
+	for k, published := range pods {
+		before[k] = c.measure(published)
 	}
 	apply()
-	for p, use := range before {
-		if c.measuredUse(node, p.object.UID) != use {
+	for k, published := range pods {
+		p, after := c.pods.byUID[types.UID(published.UID)], c.measure(published)
+		if p != nil && after != before[k] {
 			c.markPod(p)
+			useChanged = useChanged || after.use != before[k].use
 		}
 	}
+	return useChanged
 }
 
 // observeAgent records whether a pod is a ready agent. An agent writes its report only when something changes, so the report itself does
@@ -79,16 +106,13 @@ func (c *gpuCache) observeAgent(p *corev1.Pod, ready bool) {
 	})
 }
 
-// unusedAfter is how long a pod may hold GPUs before they count as unused. Many programs load their data first.
-const unusedAfter = 10 * time.Minute
-
-// setGPUUse adds the measurements to a bound pod. Its GPUs count as unused once they have been measured as such for unusedAfter without a
+// setGPUUse adds the measurements to a bound pod. Its GPUs count as unused once they have been measured as such for UnusedAfter without a
 // gap. That time starts again when the manager restarts.
 func (b *podConverter) setGPUUse(p *snapshot.Pod) {
 	unused, uid := b.unusedGPUs, p.Object.UID
-	use := b.gpus.measuredUse(p.Node, uid)
-	p.GPUsInUse = use == snapshot.InUse
-	if use != snapshot.NotInUse || p.Request.MilliGPU == 0 {
+	measured := b.gpus.measure(p)
+	p.GPUsInUse, p.GPUUtilization = measured.use == snapshot.InUse, measured.utilization
+	if measured.use != snapshot.NotInUse || p.Request.MilliGPU == 0 {
 		delete(unused, uid)
 		b.timers.Remove(podTimer(uid))
 		return
@@ -96,7 +120,7 @@ func (b *podConverter) setGPUUse(p *snapshot.Pod) {
 	if unused[uid].IsZero() {
 		unused[uid] = b.snapshot.Now
 	}
-	if !b.isBefore(b.snapshot.Now, unused[uid].Add(unusedAfter), podTimer(uid)) {
+	if !b.isBefore(b.snapshot.Now, unused[uid].Add(snapshot.UnusedAfter), podTimer(uid)) {
 		p.GPUsUnusedSince = unused[uid]
 	}
 }
