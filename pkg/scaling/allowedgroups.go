@@ -9,12 +9,15 @@ import (
 
 // OffersOf returns the offers that a queue and all of its ancestors allow. See OffersFor for their order.
 func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
-	offers, ranked = m.OffersFor(LimitsOf(m.Snapshot, path))
-	for _, q := range path {
-		if allowed := m.Snapshot.PurchaseLimits[q].NodeGroups; len(allowed) > 0 {
-			offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool {
-				return !slices.Contains(allowed, o.Group.Name)
-			})
+	offers, _ = m.OffersFor(nil)
+	settings := m.Limits.limitsAlong(path)
+	for k := range settings {
+		switch limits := &settings[k]; {
+		case len(limits.NodeGroups) == 0:
+		case ranked: // The nearest list has set the order.
+			offers = slices.DeleteFunc(offers, func(o Offer) bool { return limits.Excludes(o.Group.Name) })
+		default:
+			offers, ranked = m.OffersFor(&limits.PurchaseLimits)
 		}
 	}
 	return offers, ranked

@@ -53,5 +53,5 @@ func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, plan
 
 // countsExistingNodes reports whether terminating nodes could bring a purchase within the limit.
 func (e *ExceededLimit) countsExistingNodes() bool {
-	return e.Kind != MaxNewNodesPerHour && e.Kind != MaxMonthlyCost && e.Kind != NotConfigured && e.Allowed > 0
+	return e.Kind.countsExistingNodes() && e.Allowed > 0
 }

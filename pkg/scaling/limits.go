@@ -1,7 +1,6 @@
 package scaling
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -35,34 +34,13 @@ type Limits struct {
 
 // usage is what a queue or the cluster uses of the nodes in node groups, including nodes that are still on their way.
 type usage struct {
-	queue    string
-	milliGPU int64
-	// unused is the part of milliGPU that is on nodes without any work.
-	unused int64
-	cost   snapshot.Dollars
-	// nodes counts the nodes in each node group.
-	nodes map[string]int
-	total int
-	// recent counts the nodes that were bought within snapshot.PurchaseWindow.
-	recent int
+	tally
+	queue string
+	// unused is the part of the tally for nodes without any work.
+	unused tally
 	// limits is nil until Limits.limitsAlong needs it.
 	limits []QueueLimits
 }
-
-// LimitKind identifies the limit that a purchase would exceed.
-type LimitKind int
-
-// These are the kinds of limits on purchases.
-const (
-	MaxNodesOfGroup LimitKind = iota
-	MaxNodesOfCluster
-	MaxNewNodesPerHour
-	MaxHourlyCost
-	MaxGPUsOfQueue
-	MaxNodesOfQueue
-	MaxMonthlyCost
-	NotConfigured // The queue has no valid scaling limits, so nothing may be bought for it.
-)
 
 // ExceededLimit is a limit that a purchase would exceed.
 type ExceededLimit struct {
@@ -73,7 +51,7 @@ type ExceededLimit struct {
 	Group  *snapshot.NodeGroup
 	// Count is the number of nodes that would be bought.
 	Count int
-	// Used and Allowed are in nodes, thousandths of GPUs or millionths of dollars, depending on Kind.
+	// Used and Allowed are in the unit of Kind.
 	Used    int64
 	Allowed int64
 	// OtherNodes is the number of nodes that the same gang needs from other groups, if the limit is exceeded only together with them.
@@ -99,7 +77,6 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 		requested: map[string][]string{},
 		queues:    map[string]*usage{},
 		paths:     map[string][]*usage{},
-		cluster:   usage{nodes: map[string]int{}},
 	}
 	for _, g := range s.NodeGroups {
 		l.cluster.add(g, memberCount(s, g))
@@ -161,10 +138,8 @@ func (l *Limits) addUnused(idle map[string]bool) {
 				continue
 			}
 			for _, q := range l.pathOf(i.Queue) {
-				u := l.of(q)
-				before := u.milliGPU
-				u.add(g, 1)
-				u.unused += u.milliGPU - before
+				l.of(q).add(g, 1)
+				l.of(q).unused.add(g, 1)
 			}
 		}
 	}
@@ -176,9 +151,9 @@ func (l *Limits) addRecentPurchases() {
 		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow {
 			continue
 		}
-		l.cluster.recent += p.Nodes
+		l.cluster.launches += p.Nodes
 		for _, q := range l.pathOf(p.Queue) {
-			l.of(q).recent += p.Nodes
+			l.of(q).launches += p.Nodes
 		}
 	}
 }
@@ -201,10 +176,9 @@ func (l *Limits) addPods(gangs []occupant, g *snapshot.NodeGroup, charged []stri
 			if slices.Contains(charged, u.queue) {
 				continue
 			}
-			u.milliGPU += o.milliGPU * int64(count)
-			u.cost += snapshot.Dollars(int64(g.Price) * o.share / 1000 * int64(count))
-			if !slices.Contains(counted, u) {
-				u.nodes[g.Name] += count
+			isFirst := !slices.Contains(counted, u)
+			u.count(g.Name, amountOfPods(o, g, isFirst), count)
+			if isFirst {
 				counted = append(counted, u)
 			}
 		}
@@ -226,29 +200,19 @@ func (l *Limits) along(queue string) []*usage {
 func (l *Limits) of(queue string) *usage {
 	u := l.queues[queue]
 	if u == nil {
-		u = &usage{queue: queue, nodes: map[string]int{}}
+		u = &usage{queue: queue}
 		l.queues[queue] = u
 	}
 	return u
 }
 
-// add counts whole nodes of a group. A negative count removes them again.
-func (u *usage) add(g *snapshot.NodeGroup, count int) {
-	u.nodes[g.Name] += count
-	u.total += count
-	u.cost += g.Price * snapshot.Dollars(count)
-	if g.Template != nil {
-		u.milliGPU += g.Template.Allocatable.MilliGPU * int64(count)
-	}
-}
-
 // UsedMilliGPUs returns how many thousandths of GPUs a queue and its descendants use or have requested in node groups.
 func (l *Limits) UsedMilliGPUs(queue string) int64 {
-	return l.used(queue).milliGPU - l.used(queue).unused
+	return l.used(queue).milliGPU - l.used(queue).unused.milliGPU
 }
 
 // Nodes returns how many nodes a group has, or is about to have.
-func (l *Limits) Nodes(group string) int { return l.cluster.nodes[group] }
+func (l *Limits) Nodes(group string) int { return l.cluster.nodesByGroup[group] }
 
 // Take counts some new nodes against the limits of a queue, its ancestors and the cluster. If the nodes would exceed a limit, it counts
 // nothing and returns that limit.
@@ -264,10 +228,10 @@ func (l *Limits) Take(queues []string, g *snapshot.NodeGroup, count int) *Exceed
 
 func (l *Limits) add(queues []string, g *snapshot.NodeGroup, count int) {
 	l.cluster.add(g, count)
-	l.cluster.recent += count
+	l.cluster.launches += count
 	for _, q := range queues {
 		l.of(q).add(g, count)
-		l.of(q).recent += count
+		l.of(q).launches += count
 	}
 }
 
@@ -280,7 +244,7 @@ func (l *Limits) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit st
 		for _, other := range l.snapshot.NodeGroups {
 			for _, shared := range other.ProviderLimits {
 				if shared.Name == limit.Name && other.Name != g.Name {
-					left -= shared.PerNode * int64(l.cluster.nodes[other.Name])
+					left -= shared.PerNode * int64(l.cluster.nodesByGroup[other.Name])
 				}
 			}
 		}
@@ -291,65 +255,12 @@ func (l *Limits) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit st
 	return most, providerLimit
 }
 
-// exceededOfCluster returns a limit of the node group or the cluster that a purchase would exceed.
-func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) *ExceededLimit {
-	limits, price := l.snapshot.Limits, g.Price*snapshot.Dollars(count)
-	e := &ExceededLimit{Group: g, Count: count}
-	switch most, by := l.maxNodesOf(g); {
-	case int64(l.cluster.nodes[g.Name]+count) > most:
-		e.Kind, e.Used, e.Allowed, e.ProviderLimit = MaxNodesOfGroup, int64(l.cluster.nodes[g.Name]), most, by
-		return e
-	case limits.MaxNodes != nil && l.cluster.total+count > *limits.MaxNodes:
-		e.Kind, e.Used, e.Allowed = MaxNodesOfCluster, int64(l.cluster.total), int64(*limits.MaxNodes)
-		return e
-	case limits.MaxHourlyCost != nil && l.cluster.cost+price > *limits.MaxHourlyCost:
-		e.Kind, e.Used, e.Allowed = MaxHourlyCost, int64(l.cluster.cost), int64(*limits.MaxHourlyCost)
-		return e
-	case limits.MaxNewNodesPerHour != nil && l.cluster.recent+count > *limits.MaxNewNodesPerHour:
-		e.Kind = MaxNewNodesPerHour
-		e.Used = int64(l.cluster.recent)
-		e.Allowed = int64(*limits.MaxNewNodesPerHour)
-		e.Until = l.windowEnd("", *limits.MaxNewNodesPerHour-count)
-		return e
-	}
-	return nil
-}
-
-// exceedsQueue reports whether the purchase in e would exceed one of a queue's limits. If so, it fills in the rest of e.
-func (l *Limits) exceedsQueue(e *ExceededLimit, queue string, limits snapshot.PurchaseLimits) bool {
-	used, price, gpus := l.of(queue), e.Group.Price*snapshot.Dollars(e.Count), int64(0)
-	if limits.MaxGPUs != nil || len(limits.MaxNodes) > 0 || limits.MaxHourlyCost != nil {
-		used = l.used(queue)
-	}
-	if e.Group.Template != nil {
-		gpus = e.Group.Template.Allocatable.MilliGPU * int64(e.Count)
-	}
-	e.Queue = queue
-	switch most, limited := limits.MaxNodes[e.Group.Name]; {
-	case limits.MaxGPUs != nil && (*limits.MaxGPUs == 0 || gpus > 0 && used.milliGPU+gpus > *limits.MaxGPUs*1000):
-		e.Kind, e.Used, e.Allowed = MaxGPUsOfQueue, used.milliGPU, *limits.MaxGPUs*1000
-	case limited && used.nodes[e.Group.Name]+e.Count > most:
-		e.Kind, e.Used, e.Allowed = MaxNodesOfQueue, int64(used.nodes[e.Group.Name]), int64(most)
-	case limits.MaxHourlyCost != nil && used.cost+price > *limits.MaxHourlyCost:
-		e.Kind, e.Used, e.Allowed = MaxHourlyCost, int64(used.cost), int64(*limits.MaxHourlyCost)
-	case limits.MaxNewNodesPerHour != nil && used.recent+e.Count > *limits.MaxNewNodesPerHour:
-		e.Kind = MaxNewNodesPerHour
-		e.Used = int64(used.recent)
-		e.Allowed = int64(*limits.MaxNewNodesPerHour)
-		e.Until = l.windowEnd(queue, *limits.MaxNewNodesPerHour-e.Count)
-	default:
-		e.Queue = ""
-		return false
-	}
-	return true
-}
-
 // windowEnd returns the time at which the number of nodes that were bought for a queue in the preceding hour drops to most. The empty name
 // stands for the whole cluster. It returns zero if waiting does not help.
 func (l *Limits) windowEnd(queue string, most int) time.Time {
-	recent := l.cluster.recent
+	recent := l.cluster.launches
 	if queue != "" {
-		recent = l.of(queue).recent
+		recent = l.of(queue).launches
 	}
 	for _, p := range l.snapshot.RecentPurchases {
 		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow ||
@@ -362,33 +273,4 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 		}
 	}
 	return time.Time{}
-}
-
-// LimitsOf returns the scaling limits that the configuration sets for a queue. These are the queue's own limits, or else the limits of its
-// nearest ancestor that has any, or else the defaults. It returns nil if there are none. The list of node groups and the preemption delay
-// are each inherited separately. path has the queue and its ancestors, starting with the queue itself.
-//
-// Limits in annotations are not included. AllLimitsOf has all limits that a purchase has to respect.
-func LimitsOf(s *snapshot.Snapshot, path []string) *snapshot.PurchaseLimits {
-	var own *snapshot.PurchaseLimits
-	for _, q := range path {
-		limits, ok := s.PurchaseLimits[q]
-		if !ok {
-			continue
-		}
-		if own == nil {
-			own = new(limits)
-		}
-		if len(own.NodeGroups) == 0 {
-			own.NodeGroups = limits.NodeGroups
-		}
-		if own.PreemptionDelay == 0 && !own.NoPreemptionDelay {
-			own.PreemptionDelay, own.NoPreemptionDelay = limits.PreemptionDelay, limits.NoPreemptionDelay
-		}
-	}
-	if defaults := s.DefaultPurchaseLimits; own != nil && defaults != nil &&
-		own.PreemptionDelay == 0 && !own.NoPreemptionDelay {
-		own.PreemptionDelay, own.NoPreemptionDelay = defaults.PreemptionDelay, defaults.NoPreemptionDelay
-	}
-	return cmp.Or(own, s.DefaultPurchaseLimits)
 }

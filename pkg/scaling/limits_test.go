@@ -247,19 +247,27 @@ func TestMaxNewNodesPerHourOfQueue(t *testing.T) {
 	}
 }
 
-func TestLimitsOf(t *testing.T) {
+func TestNodeGroupsAreInherited(t *testing.T) {
 	f := newFixture()
-	f.PurchaseLimits["a"] = snapshot.PurchaseLimits{NodeGroups: []string{"a"}}
-	f.PurchaseLimits["a/b/c"] = snapshot.PurchaseLimits{NodeGroups: []string{"a/b/c"}}
-	if got := scaling.LimitsOf(f.Snapshot, pathOf("x")); got != nil {
-		t.Errorf("queue x has no limits, got %v", got)
+	for _, name := range []string{"x", "y", "z"} {
+		f.group(name, 0, 1)
 	}
-	f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{NodeGroups: []string{"default"}}
+	f.Queues = []*snapshot.Queue{{Name: "annotated", Scaling: &snapshot.PurchaseLimits{}}}
+	f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{NodeGroups: []string{"z"}}
+	f.PurchaseLimits = map[string]snapshot.PurchaseLimits{
+		"a": {NodeGroups: []string{"x", "y"}}, "a/listed": {NodeGroups: []string{"z", "y", "x"}}, "a/entry": {}, "entry": {},
+	}
+	market := scaling.NewMarket(f.Snapshot, nil, nil, pathOf, &scaling.Occupancy{})
 	for queue, want := range map[string]string{
-		"a": "a", "a/b": "a", "a/b/c": "a/b/c", "a/b/c/d": "a/b/c", "x": "default",
+		"a": "xy", "a/other": "xy", "a/entry": "xy", "a/listed": "yx", "entry": "xyz", "other": "z", "annotated": "z",
 	} {
-		if got := scaling.LimitsOf(f.Snapshot, pathOf(queue)).NodeGroups; len(got) != 1 || got[0] != want {
-			t.Errorf("queue %s: got the limits of %v, want those of %s", queue, got, want)
+		offers, _ := market.OffersOf(pathOf(queue))
+		got := ""
+		for _, o := range offers {
+			got += o.Group.Name
+		}
+		if got != want {
+			t.Errorf("queue %s may use the groups %q, want %q", queue, got, want)
 		}
 	}
 }

@@ -1,9 +1,9 @@
 package scaling
 
 import (
-	"cmp"
 	"iter"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -17,6 +17,8 @@ const (
 	InDefaults
 	InAnnotation // This is the scaling annotation on the Queue object.
 	InBudgetAnnotation
+
+	numSources
 )
 
 // QueueLimits is one set of limits on the purchases for a queue and its descendants.
@@ -27,110 +29,83 @@ type QueueLimits struct {
 	Source Source
 }
 
-// AllLimitsOf yields all limits that apply to a purchase for a queue. If there are none, nothing may be bought. path has the queue and its
-// ancestors, starting with the queue itself.
+// AllLimitsOf resolves the scaling settings of a queue. It yields every set of limits and node groups that applies, with the place where
+// it is set, starting with the nearest. If there are none, nothing may be bought. path has the queue and its ancestors, starting with the
+// queue itself.
 //
 // An entry in the configuration replaces the defaults. Each annotation replaces only the defaults that it can express: the monthly budget
-// annotation replaces the default budget, and the scaling annotation replaces the rest. Setting one never lifts the other.
+// annotation replaces the default budget, and the scaling annotation replaces the other limits. Setting one never lifts the other.
 func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 	return func(yield func(QueueLimits) bool) {
-		var isConfigured, isAnnotated, hasBudget bool
+		var isSet [numSources]bool
 		for _, name := range path {
-			var annotated, budget, configured *snapshot.PurchaseLimits
+			var found [numSources]*snapshot.PurchaseLimits
 			if q := s.Queue(name); q != nil {
-				annotated, budget = q.Scaling, q.MonthlyBudget
+				found[InAnnotation], found[InBudgetAnnotation] = q.Scaling, q.MonthlyBudget
 			}
 			if limits, ok := s.PurchaseLimits[name]; ok {
-				configured = &limits
+				found[InConfiguration] = &limits
 			}
-			if annotated != nil && !yield(QueueLimits{*annotated, name, InAnnotation}) ||
-				budget != nil && !yield(QueueLimits{*budget, name, InBudgetAnnotation}) ||
-				configured != nil && !yield(QueueLimits{*configured, name, InConfiguration}) {
-				return
+			for _, source := range []Source{InAnnotation, InBudgetAnnotation, InConfiguration} {
+				if found[source] == nil {
+					continue
+				}
+				isSet[source] = true
+				if !yield(QueueLimits{*found[source], name, source}) {
+					return
+				}
 			}
-			isConfigured, isAnnotated, hasBudget = isConfigured || configured != nil, isAnnotated || annotated != nil, hasBudget || budget != nil
 		}
-		if isConfigured || len(path) == 0 || s.DefaultPurchaseLimits == nil {
-			return
+		if len(path) > 0 && s.DefaultPurchaseLimits != nil && !isSet[InConfiguration] {
+			yield(QueueLimits{remainingDefaults(*s.DefaultPurchaseLimits, isSet), path[0], InDefaults})
 		}
-		defaults := QueueLimits{*s.DefaultPurchaseLimits, path[0], InDefaults}
-		if hasBudget {
-			defaults.MaxMonthlyCost = nil
-		}
-		if isAnnotated {
-			if defaults.MaxMonthlyCost == nil {
-				return
-			}
-			defaults.PurchaseLimits = snapshot.PurchaseLimits{MaxMonthlyCost: defaults.MaxMonthlyCost}
-		}
-		yield(defaults)
 	}
 }
 
-// exceeded returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
-// a queue limit of zero comes first, then a spent budget, then the limits of the node group and the cluster, and then the other limits of
-// the queues.
-func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
-	e := l.exceededOfQueues(queues, g, count)
-	if e != nil && e.allowsNothing() {
-		return e
+// remainingDefaults returns the defaults that no annotation replaces.
+func remainingDefaults(defaults snapshot.PurchaseLimits, isSet [numSources]bool) snapshot.PurchaseLimits {
+	if isSet[InBudgetAnnotation] {
+		defaults.MaxMonthlyCost = nil
 	}
-	var queue string
-	if len(queues) > 0 {
-		queue = queues[0]
+	if isSet[InAnnotation] {
+		return snapshot.PurchaseLimits{MaxMonthlyCost: defaults.MaxMonthlyCost, NodeGroups: defaults.NodeGroups}
 	}
-	if spent := l.budgets.Spent(queue); spent != nil {
-		e = spent.Limit()
-		e.Group, e.Count = g, count
-		return e
-	}
-	return cmp.Or(l.exceededOfCluster(g, count), e)
+	return defaults
 }
 
-// exceededBeside is like exceeded, for a purchase that also has one node of each of some other groups. A group may be listed many times.
-func (l *Limits) exceededBeside(others []*snapshot.NodeGroup, queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
-	sum := usage{nodes: map[string]int{}}
-	for _, other := range others {
-		sum.add(other, 1)
-		l.add(queues, other, 1)
-	}
-	e := l.exceeded(queues, g, count)
-	for _, other := range others {
-		l.add(queues, other, -1)
-	}
-	if e == nil {
-		return nil
-	}
-	e.OfOthers = map[LimitKind]int64{
-		MaxHourlyCost: int64(sum.cost), MaxGPUsOfQueue: sum.milliGPU, MaxNodesOfCluster: int64(sum.total), MaxNewNodesPerHour: int64(sum.total),
-	}[e.Kind]
-	if e.Used -= e.OfOthers; e.OfOthers > 0 {
-		e.OtherNodes = sum.total
-	}
-	return e
+// Excludes reports whether the limits have a list of node groups that lacks a group.
+func (l *QueueLimits) Excludes(group string) bool {
+	return len(l.NodeGroups) > 0 && !slices.Contains(l.NodeGroups, group)
 }
 
-// allowsNothing reports whether the limit is zero, in which case raising other limits would not help.
-func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
+// ListsExcluding returns the settings whose lists keep a queue from buying the nodes of a group.
+func ListsExcluding(s *snapshot.Snapshot, queue, group string) (lists []QueueLimits) {
+	for limits := range AllLimitsOf(s, s.Path(queue)) {
+		if limits.Excludes(group) {
+			lists = append(lists, limits)
+		}
+	}
+	return lists
+}
 
-// exceededOfQueues returns the first limit of a queue or its ancestors that a purchase would exceed. If the same kind of limit is set more
-// than once, it returns the strictest value.
-func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int) (first *ExceededLimit) {
-	all := l.limitsAlong(queues)
-	for k := range all {
-		limits := &all[k]
-		e := ExceededLimit{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
-		if limits.Invalid == "" && !l.exceedsQueue(&e, limits.Queue, limits.PurchaseLimits) {
-			continue
-		}
-		if first == nil || e.Allowed < first.Allowed && (e.allowsNothing() || e.Kind == first.Kind) {
-			first = new(e)
+// MayBuyFrom reports whether all lists of node groups that apply to a queue include a group.
+func MayBuyFrom(s *snapshot.Snapshot, queue, group string) bool {
+	return len(ListsExcluding(s, queue, group)) == 0
+}
+
+// PreemptionDelayOf returns the preemption delay of the first queue in a path that sets one, or else the default delay. Unlike the
+// limits, the default also applies to queues that have an entry in the configuration.
+func PreemptionDelayOf(s *snapshot.Snapshot, path []string) (delay time.Duration, isSet bool) {
+	hasDelay := func(l *snapshot.PurchaseLimits) bool { return l.PreemptionDelay > 0 || l.NoPreemptionDelay }
+	for _, q := range path {
+		if limits := s.PurchaseLimits[q]; hasDelay(&limits) {
+			return limits.PreemptionDelay, true
 		}
 	}
-	if len(all) == 0 && len(queues) > 0 {
-		return &ExceededLimit{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}
+	if defaults := s.DefaultPurchaseLimits; defaults != nil {
+		return defaults.PreemptionDelay, hasDelay(defaults)
 	}
-	return first
+	return 0, false
 }
 
 // limitsAlong is like AllLimitsOf, but remembers the result for each queue.

@@ -20,7 +20,7 @@ type User struct {
 func (l *Limits) Users(e *ExceededLimit) []User {
 	u := limitUsers{Limits: l, limit: e, used: map[*snapshot.Gang]int64{}}
 	byName := map[string]int64{}
-	if e.Kind == MaxNewNodesPerHour {
+	if e.Kind.Unit() == NodesPerHour {
 		for _, p := range l.snapshot.RecentPurchases {
 			if l.snapshot.Now.Sub(p.At) < snapshot.PurchaseWindow && u.concerns(p.Queue) {
 				byName[p.Gang] += int64(p.Nodes)
@@ -107,14 +107,7 @@ func (u *limitUsers) addNodes() {
 // addPods attributes a node to the gangs that run on it. For limits on the number of nodes, each gang counts with the whole node.
 func (u *limitUsers) addPods(gangs []occupant, g *snapshot.NodeGroup) {
 	for _, o := range gangs {
-		used := u.amount(g, 1)
-		switch u.limit.Kind {
-		case MaxGPUsOfQueue:
-			used = o.milliGPU
-		case MaxHourlyCost:
-			used = int64(g.Price) * o.share / 1000
-		default:
-		}
+		used := u.measure(g, amountOfPods(o, g, true))
 		small := o.whole && used*10 < u.limit.Used && u.used[o.gang] == 0 // Users would leave it out.
 		if !small && u.concerns(o.queue) {
 			u.used[o.gang] += used
@@ -129,19 +122,13 @@ func (u *limitUsers) add(gang *snapshot.Gang, g *snapshot.NodeGroup, count int) 
 
 // amount returns what whole nodes of a group use of the limit.
 func (u *limitUsers) amount(g *snapshot.NodeGroup, count int) int64 {
-	switch u.limit.Kind {
-	case MaxNodesOfGroup, MaxNodesOfQueue:
-		if g.Name != u.limit.Group.Name {
-			return 0
-		}
-	case MaxHourlyCost:
-		return int64(g.Price) * int64(count)
-	case MaxGPUsOfQueue:
-		if g.Template == nil {
-			return 0
-		}
-		return g.Template.Allocatable.MilliGPU * int64(count)
-	default:
+	return u.measure(g, amountOfNodes(g, count))
+}
+
+// measure returns how much of the limit an amount in a node group uses.
+func (u *limitUsers) measure(g *snapshot.NodeGroup, a amount) int64 {
+	if u.limit.Kind.IsPerGroup() && g.Name != u.limit.Group.Name {
+		return 0
 	}
-	return int64(count)
+	return u.limit.Kind.measure(a)
 }

@@ -42,11 +42,11 @@ func (d *decision) mayEvict(item *queue.Item) bool {
 
 // preemptionDelay returns how long a gang waits for nodes before it evicts others, or 0 if its queue sets no delay.
 func (d *decision) preemptionDelay(g *gang.Info) time.Duration {
-	limits := scaling.LimitsOf(d.snapshot, d.queues.ByName[g.Queue].Path)
-	if g.NonPreemptible || limits == nil {
+	if g.NonPreemptible {
 		return 0
 	}
-	return limits.PreemptionDelay
+	delay, _ := scaling.PreemptionDelayOf(d.snapshot, d.queues.Path(g.Queue))
+	return delay
 }
 
 // prefersNodes reports whether a gang evicts other work only if no nodes are on their way for it and none can be bought, or if evicting is
@@ -56,8 +56,8 @@ func (d *decision) prefersNodes(g *gang.Info) bool {
 	if g.NonPreemptible || g.HasPreemptionDelay {
 		return false
 	}
-	limits := scaling.LimitsOf(d.snapshot, d.queues.ByName[g.Queue].Path)
-	return limits == nil || limits.PreemptionDelay == 0 && !limits.NoPreemptionDelay
+	_, hasDelay := scaling.PreemptionDelayOf(d.snapshot, d.queues.Path(g.Queue))
+	return !hasDelay
 }
 
 // triesOtherNodes reports whether a gang whose purchase has just failed should hold off evicting in this decision. Only the next decision

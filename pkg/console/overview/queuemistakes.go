@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
+	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
 // queueMistake is the prefix of the IDs of the problems in this file.
@@ -65,7 +65,7 @@ func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
 	if q.Scaling == nil || q.Scaling.MaxHourlyCost == nil {
 		return
 	}
-	mayUse := whatif.MayUse(f.Snapshot, q.Name)
+	mayUse := func(g *snapshot.NodeGroup) bool { return scaling.MayBuyFrom(f.Snapshot, q.Name, g.Name) }
 	groups := slices.DeleteFunc(slices.Clone(f.Snapshot.NodeGroups), func(g *snapshot.NodeGroup) bool { return g.Max == 0 || !mayUse(g) })
 	if len(groups) == 0 {
 		return

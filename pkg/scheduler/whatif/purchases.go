@@ -31,9 +31,9 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	// A decision for each node group would make a page slow. No group can do better than if its GPUs were packed
 	// perfectly, so the groups are tried in that order until none is left that could win.
 	var bounds []purchase
-	lacking, isAllowed := lackingGPUs(s, gangs), MayUse(s, gangs[0].Queue)
+	lacking := lackingGPUs(s, gangs)
 	for _, g := range s.NodeGroups {
-		if hasGPUs(g) && isAllowed(g) {
+		if hasGPUs(g) && scaling.MayBuyFrom(s, path[0], g.Name) {
 			bounds = append(bounds, purchaseOf(g, max(1, int(lacking/g.Template.Allocatable.MilliGPU))))
 		}
 	}
@@ -55,12 +55,6 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 		}
 	}
 	return best.raises
-}
-
-// MayUse returns a function that reports whether a queue may use a node group.
-func MayUse(s *snapshot.Snapshot, queue string) func(*snapshot.NodeGroup) bool {
-	allowed := cmp.Or(scaling.LimitsOf(s, s.Path(queue)), &snapshot.PurchaseLimits{}).NodeGroups
-	return func(g *snapshot.NodeGroup) bool { return len(allowed) == 0 || slices.Contains(allowed, g.Name) }
 }
 
 // purchase is some nodes of a group, with the limits that they exceed.
@@ -111,7 +105,7 @@ func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.Node
 func LacksNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) bool {
 	gangs = gangs[:min(len(gangs), maxGangs)]
 	mayBuy := func(group *snapshot.NodeGroup) bool {
-		return slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return MayUse(s, g.Queue)(group) })
+		return slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return scaling.MayBuyFrom(s, g.Queue, group.Name) })
 	}
 	p := scheduler.New(byNode{}).Decide(withoutLimits(s, gangs, mayBuy))
 	return slices.ContainsFunc(p.Statuses, hasNoPlace)

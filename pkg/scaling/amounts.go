@@ -1,0 +1,78 @@
+package scaling
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// amount has everything that counts against scaling limits, from the point of view of one node group.
+type amount struct {
+	milliGPU     int64
+	cost         snapshot.Dollars
+	nodes        int
+	nodesInGroup int
+	// launches counts the nodes that were bought within snapshot.PurchaseWindow.
+	launches int
+}
+
+// amountOfNodes returns the amount for whole nodes that already exist.
+func amountOfNodes(g *snapshot.NodeGroup, count int) amount {
+	a := amount{cost: g.Price * snapshot.Dollars(count), nodes: count, nodesInGroup: count}
+	if g.Template != nil {
+		a.milliGPU = g.Template.Allocatable.MilliGPU * int64(count)
+	}
+	return a
+}
+
+// amountOfPurchase returns the amount for new nodes.
+func amountOfPurchase(g *snapshot.NodeGroup, count int) amount {
+	a := amountOfNodes(g, count)
+	a.launches = count
+	return a
+}
+
+// amountOfPods returns the amount for the pods of one gang on a node: their GPUs and their share of the price. The node itself counts
+// once for each queue that uses it, so it is included only if withNode is true.
+func amountOfPods(o occupant, g *snapshot.NodeGroup, withNode bool) amount {
+	a := amount{milliGPU: o.milliGPU, cost: g.Price * snapshot.Dollars(o.share) / 1000}
+	if withNode {
+		a.nodes, a.nodesInGroup = 1, 1
+	}
+	return a
+}
+
+// plus returns a + factor * b.
+func (a amount) plus(b amount, factor int) amount {
+	a.milliGPU += b.milliGPU * int64(factor)
+	a.cost += b.cost * snapshot.Dollars(factor)
+	a.nodes += b.nodes * factor
+	a.nodesInGroup += b.nodesInGroup * factor
+	a.launches += b.launches * factor
+	return a
+}
+
+// tally adds up the amounts of several node groups. The zero value is ready to use.
+type tally struct {
+	amount
+	nodesByGroup map[string]int
+}
+
+// count adds a multiple of an amount.
+func (t *tally) count(group string, a amount, factor int) {
+	if t.nodesByGroup == nil {
+		t.nodesByGroup = map[string]int{}
+	}
+	t.amount = t.plus(a, factor)
+	if a.nodesInGroup != 0 {
+		t.nodesByGroup[group] += a.nodesInGroup * factor
+	}
+}
+
+// add counts whole nodes of a group. A negative count removes them again.
+func (t *tally) add(g *snapshot.NodeGroup, count int) { t.count(g.Name, amountOfNodes(g, 1), count) }
+
+// seenFrom returns the sum from the point of view of a node group.
+func (t *tally) seenFrom(group string) amount {
+	a := t.amount
+	a.nodesInGroup = t.nodesByGroup[group]
+	return a
+}

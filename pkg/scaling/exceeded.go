@@ -1,0 +1,154 @@
+package scaling
+
+import (
+	"cmp"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Needed returns how much of the limit the nodes would use, in the unit of Used.
+func (e *ExceededLimit) Needed() int64 {
+	if e.Group == nil {
+		return 0
+	}
+	return e.Kind.measure(amountOfPurchase(e.Group, e.Count)) + e.OfOthers
+}
+
+// IsExceededAlone reports whether the nodes would exceed the limit even if nothing else counted against it.
+func (e *ExceededLimit) IsExceededAlone() bool { return e.allowsNothing() || e.Needed() > e.Allowed }
+
+// allowsNothing reports whether the limit is zero, in which case raising other limits would not help.
+func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
+
+// isExceeded compares the nodes with what is left of the limit. A limit on GPUs concerns nodes without GPUs only if it is zero, which is
+// the documented way to forbid all purchases.
+func (e *ExceededLimit) isExceeded() bool {
+	needed := e.Needed()
+	if e.Kind.Unit() == GPUs && needed == 0 {
+		return e.allowsNothing()
+	}
+	return e.Used+needed > e.Allowed
+}
+
+// exceeded returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
+// a queue limit of zero comes first, then a spent budget, then the limits of the node group and the cluster, and then the other limits of
+// the queues.
+func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
+	ofQueue := strictest(l.exceededOfQueues(queues, g, count, l.usedForPurchase))
+	if ofQueue != nil && ofQueue.allowsNothing() {
+		return ofQueue
+	}
+	var queue string
+	if len(queues) > 0 {
+		queue = queues[0]
+	}
+	if spent := l.budgets.Spent(queue); spent != nil {
+		e := spent.Limit()
+		e.Group, e.Count = g, count
+		return e
+	}
+	if ofCluster := l.exceededOfCluster(g, count); len(ofCluster) > 0 {
+		return l.withEnd(&ofCluster[0])
+	}
+	return l.withEnd(ofQueue)
+}
+
+// withEnd fills in when a limit lifts by itself. The limit may be nil.
+func (l *Limits) withEnd(e *ExceededLimit) *ExceededLimit {
+	if e != nil && e.Kind.Unit() == NodesPerHour {
+		e.Until = l.windowEnd(e.Queue, int(e.Allowed)-e.Count)
+	}
+	return e
+}
+
+// strictest returns the first of some limits, unless a later one is zero or is a lower one of the same kind.
+func strictest(all []ExceededLimit) (first *ExceededLimit) {
+	for k := range all {
+		e := &all[k]
+		first = cmp.Or(first, e)
+		isComparable := e.allowsNothing() || e.Kind == first.Kind
+		if isComparable && e.Allowed < first.Allowed {
+			first = e
+		}
+	}
+	return first
+}
+
+// exceededBeside is like exceeded, for a purchase that also has one node of each of some other groups. A group may be listed many times.
+func (l *Limits) exceededBeside(others []*snapshot.NodeGroup, queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
+	var sum tally
+	for _, other := range others {
+		sum.count(other.Name, amountOfPurchase(other, 1), 1)
+		l.add(queues, other, 1)
+	}
+	e := l.exceeded(queues, g, count)
+	for _, other := range others {
+		l.add(queues, other, -1)
+	}
+	if e == nil {
+		return nil
+	}
+	e.OfOthers = e.Kind.measure(sum.seenFrom(g.Name))
+	e.Used -= e.OfOthers
+	if e.OfOthers > 0 {
+		e.OtherNodes = sum.nodes
+	}
+	return e
+}
+
+// exceededOfCluster returns all limits of the node group and the cluster that a purchase would exceed.
+func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []ExceededLimit) {
+	used := l.cluster.seenFrom(g.Name)
+	for kind := range NumLimitKinds {
+		allowed, isSet := kind.OfCluster(&l.snapshot.Limits)
+		var providerLimit string
+		if kind == MaxNodesOfGroup {
+			allowed, providerLimit = l.maxNodesOf(g)
+		} else if !isSet || !kind.isMeasured() {
+			continue
+		}
+		e := ExceededLimit{Kind: kind, Group: g, Count: count, Used: kind.measure(used), Allowed: allowed, ProviderLimit: providerLimit}
+		if e.isExceeded() {
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+// usageFunc returns how much of a limit a queue already uses.
+type usageFunc func(kind LimitKind, queue, group string) int64
+
+// usedForPurchase is the usageFunc for new nodes.
+func (l *Limits) usedForPurchase(kind LimitKind, queue, group string) int64 {
+	if !kind.countsExistingNodes() {
+		return kind.measure(l.of(queue).seenFrom(group))
+	}
+	return kind.measure(l.used(queue).seenFrom(group))
+}
+
+// exceededOfQueues returns all limits of a queue and its ancestors that some more nodes would exceed.
+func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int, used usageFunc) (all []ExceededLimit) {
+	settings := l.limitsAlong(queues)
+	if len(settings) == 0 && len(queues) > 0 {
+		return []ExceededLimit{{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}}
+	}
+	for k := range settings {
+		limits := &settings[k]
+		e := ExceededLimit{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
+		if limits.Invalid != "" {
+			all = append(all, e)
+			continue
+		}
+		for kind := range NumLimitKinds {
+			allowed, isSet := kind.OfQueue(&limits.PurchaseLimits, g.Name)
+			if !isSet || !kind.isMeasured() {
+				continue
+			}
+			e.Kind, e.Allowed, e.Used = kind, allowed, used(kind, limits.Queue, g.Name)
+			if e.isExceeded() {
+				all = append(all, e)
+			}
+		}
+	}
+	return all
+}
