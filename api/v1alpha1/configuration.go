@@ -137,6 +137,10 @@ type Scheduling struct {
 	// Deprecated: Use CycleTimeout.
 	DecisionBudget *metav1.Duration `json:"decisionBudget,omitempty" renamedTo:"cycleTimeout"`
 
+	// UseEmptyNodesBeyondLimits lets every workload start on the empty nodes of node groups, even if the scaling limits
+	// of its queue would not allow buying them. A queue can then keep any number of nodes running. Default: false.
+	UseEmptyNodesBeyondLimits bool `json:"useEmptyNodesBeyondLimits,omitempty"`
+
 	// MoveCheckpointedWork lets capmgr restart a preemptible workload on other nodes if that empties a node and saves
 	// more money than the restart costs. It applies only to workloads with the annotation capmgr.io/checkpoint-time.
 	// Default: true.

@@ -63,12 +63,12 @@ type QueueConfiguration struct {
 	IdlePolicy *IdlePolicy `json:"idlePolicy,omitempty"`
 }
 
-// Scaling sets the scaling limits of a queue and its descendants. These limits restrict only which nodes are launched
-// for the queue. Its workloads may use additional nodes that already exist and are idle.
+// Scaling sets the scaling limits of a queue and its descendants. These limits restrict which nodes are launched for
+// the queue, and on which empty nodes its workloads start beyond its GPU quota.
 type Scaling struct {
 	// MinGPUs is the number of GPUs that capmgr keeps available for the queue, whether they are in use or idle. Other
-	// queues may use them while they are idle. This field is not inherited, and is not allowed in defaults.scaling.
-	// Default: 0.
+	// queues may use them while they are idle, within their own limits. This field is not inherited, and is not allowed
+	// in defaults.scaling. Default: 0.
 	MinGPUs int32 `json:"minGPUs,omitempty"`
 
 	// MaxGPUs is the maximum number of GPUs that the queue uses on managed nodes, including nodes that are being

@@ -222,6 +222,8 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	case !n.DrainAt.IsZero() && m.outlasts(p, n):
 		drainAt := n.DrainAt.UTC().Truncate(time.Minute) // Statuses print the time in whole minutes.
 		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: Outlasts, DrainAt: drainAt}}, nil
+	case m.isWithheld(p, n, s):
+		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: Rule{Kind: Withheld}}, nil
 	case n.Reservation != nil:
 		return Obstacle{Kind: Reserved, Text: n.Reservation.Gang.Ref().String(), Until: n.Reservation.Start}, nil
 	}

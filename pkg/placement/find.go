@@ -11,6 +11,7 @@ import (
 func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 	c, request := n.capacity, p.RequestOn(n.Node)
 	c.free, c.freePods = c.free.Sub(request), c.freePods-1
+	c.placedPods++
 	placement := snapshot.PlannedChange{Pod: p, Node: n.Node}
 	if p.Sharing.Count > 0 {
 		placement.GPUGroups = m.chooseGPUs(p, n, request.MilliGPU)
@@ -26,6 +27,7 @@ func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 	if m.placesByEnd(s) && request.MilliGPU > 0 {
 		m.extend(n, &c, s.Gang)
 	}
+	m.occupy(p, n, s)
 	m.changePlacement(placement, n, c)
 	return nil
 }
@@ -123,6 +125,9 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 		s.HasTopology() && m.Excludes(p, n, s) ||
 		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
 		return "excluded", nil // Diagnose works out which rule applies.
+	}
+	if m.isWithheld(p, n, s) {
+		return "excluded", nil
 	}
 	return m.filter(p, n.Node, soon)
 }

@@ -91,6 +91,11 @@ type Model struct {
 	// Reservations is the number of reserved nodes. Their capacity is open to some gangs but not to others.
 	Reservations int
 
+	// Vacancies is the policy of the current decision. If it is nil, all pods may use vacant nodes.
+	Vacancies       VacancyPolicy
+	hasWithheld     bool // This is true once the policy has refused a node.
+	limitedArrivals int  // This counts the arrivals that have used up a part of a limit. A rollback does not lower it.
+
 	// Ending holds the nodes that have a DrainAt time.
 	Ending []*snapshot.Node
 
@@ -126,6 +131,7 @@ type capacity struct {
 	shared          []sharedGPU // The slice is replaced and never modified, because copies of the capacity share it.
 	terminating     snapshot.Resources
 	terminatingPods int
+	placedPods      int
 	placedHours     float64 // This is the longest likely runtime of the pods that the decision has placed here.
 }
 
@@ -223,6 +229,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	}
 	m.version, m.latest = m.latest+1, m.latest+1
 	m.updates++
+	m.Vacancies, m.hasWithheld = nil, false
 	clear(m.diagnoses)
 	clear(m.surveys)
 	m.unusable, m.Ending = m.unusable[:0], m.Ending[:0]
@@ -402,6 +409,10 @@ func (m *Model) Unplace(p *snapshot.Pod, n *Node) { m.unplace(p, n, n.Availabili
 func (m *Model) unplace(p *snapshot.Pod, n *Node, mayDrop bool) {
 	c, request := n.capacity, p.RequestOn(n.Node)
 	c.free, c.freePods = c.free.Add(request), c.freePods+1
+	c.placedPods--
+	if c.placedPods == 0 && m.Vacancies != nil {
+		m.Vacancies.Vacate(n)
+	}
 	if p.Sharing.Count > 0 {
 		holders := len(c.shared)
 		c.shared = withPod(c.shared, p, m.placementOf(p).GPUGroups, request, -1)

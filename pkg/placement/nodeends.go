@@ -14,4 +14,4 @@ func (m *Model) outlasts(p *snapshot.Pod, n *Node) bool {
 }
 
 // DependsOnGang reports whether equal pods of different gangs may fit different nodes.
-func (m *Model) DependsOnGang() bool { return m.Reservations > 0 || len(m.Ending) > 0 }
+func (m *Model) DependsOnGang() bool { return m.Reservations > 0 || len(m.Ending) > 0 || m.hasWithheld }

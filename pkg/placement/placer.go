@@ -39,6 +39,7 @@ type choicePoint struct {
 }
 
 func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
+	s.pods = pods
 	return &placer{
 		Model: m, explorer: explorer{journal: m.journal}, search: s,
 		pods: pods, gang: m.gangOf(pods[0], &s),
@@ -49,10 +50,14 @@ func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
 // first round is the ordinary search. The next ones turn each pod affinity into a topology constraint. The last round is thorough, and
 // makes the node of every single pod a choice.
 func (p *placer) run() bool {
+	limitedArrivals := p.limitedArrivals
 	if p.explorer.explore(p.attempt, p.hasBudget) {
 		return true
 	}
 	defer func() { p.repairWork += p.Evaluated - p.work }()
+	if p.limitedArrivals > limitedArrivals && len(p.pods) > 1 { // Other nodes may leave enough of the limit for all pods.
+		p.isContested = true
+	}
 	if !p.isContested && !slices.ContainsFunc(p.search.Suppliers, Supplier.HasRegrets) {
 		return false
 	}

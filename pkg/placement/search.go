@@ -31,6 +31,8 @@ type Search struct {
 	// AnyDomain ignores the constraints that keep the pods together.
 	AnyDomain bool
 
+	// pods has all pods that are being placed.
+	pods []*snapshot.Pod
 	// regions has the domains that the pods are being placed in, the outermost first.
 	regions    []region
 	isThorough bool

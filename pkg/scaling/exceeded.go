@@ -47,6 +47,9 @@ func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *Ex
 		e.Group, e.Count = g, count
 		return e
 	}
+	if ofQueue != nil && l.withheld[queueAndGroup{queue, g.Name}] { // The group has empty nodes, so its size is not the obstacle.
+		return l.withEnd(ofQueue)
+	}
 	if ofCluster := l.exceededOfCluster(g, count); len(ofCluster) > 0 {
 		return l.withEnd(&ofCluster[0])
 	}
@@ -123,7 +126,8 @@ func (l *Limits) usedForPurchase(kind LimitKind, queue, group string) int64 {
 	if !kind.countsExistingNodes() {
 		return kind.measure(l.of(queue).seenFrom(group))
 	}
-	return kind.measure(l.used(queue).seenFrom(group))
+	u := l.used(queue)
+	return kind.measure(u.seenFrom(group).plus(u.takenOver.seenFrom(group), 1))
 }
 
 // exceededOfQueues returns all limits of a queue and its ancestors that some more nodes would exceed.

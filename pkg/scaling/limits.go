@@ -26,8 +26,12 @@ type Limits struct {
 	paths   map[string][]*usage
 	cluster usage
 
-	// requested maps the instances of open requests to the queues that are charged for the whole node.
-	requested map[string][]string
+	// requests maps instances to their open requests, whose queues are charged for the whole node.
+	requests map[string]*snapshot.CapacityRequest
+	// unused maps the instances without work to the queues that are charged for them.
+	unused map[string][]string
+	// withheld has the node groups in which a queue has been refused a takeover.
+	withheld map[queueAndGroup]bool
 	// hasNodes is true once the existing nodes have been added to the queues' usage. See used.
 	hasNodes bool
 }
@@ -38,6 +42,10 @@ type usage struct {
 	queue string
 	// unused is the part of the tally for nodes without any work.
 	unused tally
+	// reused is the part of unused on which this decision starts work of the queue.
+	reused tally
+	// takenOver is what the other takeovers of this decision add to the tally.
+	takenOver tally
 	// limits is nil until Limits.limitsAlong needs it.
 	limits []QueueLimits
 }
@@ -74,7 +82,9 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 		pathOf:    pathOf,
 		occupancy: o,
 		budgets:   NewBudgets(s),
-		requested: map[string][]string{},
+		requests:  map[string]*snapshot.CapacityRequest{},
+		unused:    map[string][]string{},
+		withheld:  map[queueAndGroup]bool{},
 		queues:    map[string]*usage{},
 		paths:     map[string][]*usage{},
 	}
@@ -95,7 +105,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 				l.of(q).cost -= g.Price * snapshot.Dollars(reservedOf(g, part))
 			}
 			for _, id := range part.Instances {
-				l.requested[id] = pathOf(chargedQueue(s, b))
+				l.requests[id] = b
 			}
 		}
 	}
@@ -119,7 +129,11 @@ func (l *Limits) addNodes() {
 		if g == nil {
 			continue
 		}
-		l.addPods(all.gangs, chargedAs(g, n.InstanceID), l.requested[n.InstanceID], 1)
+		var buyers []string
+		if request := l.requests[n.InstanceID]; request != nil {
+			buyers = l.pathOf(chargedQueue(l.snapshot, request))
+		}
+		l.addPods(all.gangs, chargedAs(g, n.InstanceID), buyers, 1)
 		// A node with GPU pods of other schedulers is not charged as idle, because these pods have taken it from the queue that bought it.
 		// The metric capmgr_unmanaged_gpus shows such GPUs.
 		if len(all.gangs) == 0 && !all.unmanaged {
@@ -133,11 +147,13 @@ func (l *Limits) addNodes() {
 func (l *Limits) addUnused(idle map[string]bool) {
 	for _, g := range l.snapshot.NodeGroups {
 		for _, i := range g.Instances {
-			if _, isRequested := l.requested[i.ID]; isRequested || i.Node != "" && !idle[i.ID] || i.Reserved ||
-				i.State == snapshot.InstanceTerminating {
+			hasWork := i.Node != "" && !idle[i.ID]
+			isBilled := !i.Reserved && i.State != snapshot.InstanceTerminating
+			if hasWork || !isBilled || l.requests[i.ID] != nil {
 				continue
 			}
-			for _, q := range l.pathOf(i.Queue) {
+			l.unused[i.ID] = l.pathOf(i.Queue)
+			for _, q := range l.unused[i.ID] {
 				l.of(q).add(g, 1)
 				l.of(q).unused.add(g, 1)
 			}

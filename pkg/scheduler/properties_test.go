@@ -110,6 +110,7 @@ func TestDecisionBindsGangsThatFit(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		s := drawSnapshot(t)
+		s.Limits.IgnoresEmptyNodes = true // First fit knows no scaling limits.
 		p := scheduler.New(taintFitter{}).Decide(s)
 		if slices.ContainsFunc(p.Statuses, mayHoldCapacity) {
 			return

@@ -20,6 +20,7 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
 		limits.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
 	}
+	limits.IgnoresEmptyNodes = config.Scheduling.UseEmptyNodesBeyondLimits
 	limits.MovesCheckpointedWork = ptr.Deref(config.Scheduling.MoveCheckpointedWork, true)
 	if n := config.Scheduling.MaxEvictionsPerCycle; n != nil {
 		limits.MaxEvictions = int(*n)

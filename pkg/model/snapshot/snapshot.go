@@ -119,6 +119,9 @@ type ClusterLimits struct {
 	// MaxMonthlyCost limits all that the ledger charges in a calendar month. It is nil if there is no limit.
 	MaxMonthlyCost *Dollars
 
+	// IgnoresEmptyNodes is true if work may start on empty nodes beyond the PurchaseLimits of its queue.
+	IgnoresEmptyNodes bool
+
 	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on other nodes. 0 turns
 	// consolidation off.
 	MinConsolidationPrice Dollars
@@ -134,8 +137,8 @@ type ClusterLimits struct {
 	MaxNewNodesPerHour *int
 }
 
-// PurchaseLimits say what may be bought for a queue and its descendants, counting both running and upcoming nodes. They limit only
-// purchases, so free capacity may be used beyond them.
+// PurchaseLimits say what may be bought for a queue and its descendants, counting both running and upcoming nodes. They also limit
+// the empty nodes on which work starts. Other free capacity may be used beyond them.
 type PurchaseLimits struct {
 	// MinGPUs is the number of whole GPUs that are kept warm for the queue.
 	MinGPUs int64

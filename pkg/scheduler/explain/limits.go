@@ -180,3 +180,11 @@ func AboveLimit(q *queue.Queue, d snapshot.Dimension) string {
 	return fmt.Sprintf("it uses %s of at most %s. Running workloads continue, and new ones wait",
 		d.Format(d.Of(q.Allocated)), d.Format(q.Limit.Of(d)))
 }
+
+// takeoverText says why pods wait beside empty nodes. It is empty if there are no such nodes.
+func takeoverText(r *facts.Result) message.Text {
+	if r.Nodes.WithheldNodes() == 0 {
+		return message.Text{}
+	}
+	return message.Plain("starting on an empty node counts like buying it, because the GPU quota of its queue does not cover these pods")
+}

@@ -191,6 +191,8 @@ func ruleText(o *placement.Obstacle) string {
 		return fmt.Sprintf("fewer than %d GPUs have %s of each free", r.GPUs, snapshot.FormatMilli(r.Part))
 	case placement.SubgroupsConflict:
 		return "its subgroups do not fit beside each other"
+	case placement.Withheld:
+		return "empty, but beyond the scaling limits of its queue"
 	case placement.Draining:
 		return "about to be terminated"
 	case placement.OnlySearch:

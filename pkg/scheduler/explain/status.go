@@ -213,7 +213,7 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Reason == plan.TopologyPlacementFailed:
 		return topologyText(r)
 	case r.Unavailable != nil:
-		return keepingNodes(x.unavailableText(r), r.Unavailable)
+		return keepingNodes(followedBy(x.unavailableText(r), takeoverText(r)), r.Unavailable)
 	case r.Nodes != nil:
 		return x.NodesText(r)
 	}
