@@ -128,7 +128,7 @@ func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
 		len(l.Group.Zones) == 0 && item.Gang.Topology == nil
 }
 
-func stopsGang(v *preempt.Victim) bool { return v.Whole && v.Gang.End == nil }
+func stopsGang(v *preempt.Victim) bool { return v.Whole && !v.Gang.IsAbandoned() }
 
 // addsNothingToFree reports whether a way waits for capacity of which there is none.
 func (d *decision) addsNothingToFree(w way) bool {

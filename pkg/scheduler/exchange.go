@@ -86,7 +86,7 @@ func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []
 		}
 		victims = others
 	}
-	if room.IsDoubtful && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.End == nil }) {
+	if room.IsDoubtful && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return !v.Gang.IsAbandoned() }) {
 		return nil
 	}
 	return victims

@@ -43,7 +43,7 @@ func (d *decision) evict(item *queue.Item, w way) facts.Result {
 	found, placed := facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Relocated: relocates}, item
 	if w.upTo >= placement.Booting {
 		found, placed = d.awaitNewNodes(item, w, changes), nil
-		if found.Holds && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.End == nil }) {
+		if found.Holds && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return !v.Gang.IsAbandoned() }) {
 			return d.evictLater(found, victims)
 		}
 	}
@@ -154,7 +154,7 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 		switch {
 		case v.Idle:
 			reason = explain.BecauseIdle(g)
-		case v.Gang.End != nil:
+		case v.Gang.IsAbandoned():
 			reason = explain.AfterFinishing(g)
 		}
 		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
