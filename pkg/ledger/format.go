@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/klauspost/compress/gzip"
@@ -86,30 +85,18 @@ func (doc document) encode(compression int) []byte {
 	}
 }
 
-// workspace has the buffers for writing a document. They take megabytes, so they are reused.
-type workspace struct {
-	encoder
-	// compressors has one for each level. They are not from the standard library, whose gzip is slower.
-	compressors map[int]*gzip.Writer
-}
-
-var workspaces = sync.Pool{New: func() any { return &workspace{compressors: map[int]*gzip.Writer{}} }}
-
 // compressed returns nil if the JSON of the document is too large.
 func (doc document) compressed(level int) []byte {
-	w, _ := workspaces.Get().(*workspace)
-	defer workspaces.Put(w)
-	w.text = w.text[:0]
-	if w.document(&doc); len(w.text) > maxJSONBytes {
+	text, err := json.Marshal(doc)
+	if err != nil {
+		panic(fmt.Errorf("encode the ledger: %w", err)) // Only a time after the year 9999 can cause this.
+	}
+	if len(text) > maxJSONBytes {
 		return nil
 	}
-	if w.compressors[level] == nil {
-		w.compressors[level], _ = gzip.NewWriterLevel(nil, level) // The level is a constant of gzip.
-	}
 	var data bytes.Buffer
-	compressor := w.compressors[level]
-	compressor.Reset(&data)
-	_, _ = compressor.Write(w.text) // A buffer accepts everything.
+	compressor, _ := gzip.NewWriterLevel(&data, level) // The level is a constant of gzip.
+	_, _ = compressor.Write(text)                      // A buffer accepts everything.
 	_ = compressor.Close()
 	return bytes.Clone(data.Bytes())
 }

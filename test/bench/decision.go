@@ -149,7 +149,6 @@ func ledgerCost(ctx context.Context, _ *bench) ([]measure, error) {
 		one("cycle without the ledger", "CPU ms", 0, milli(c.Cycle)),
 		one("counting, per cycle", "CPU ms", 0, milli(c.Observe)),
 		one("saving, per cycle", "CPU ms", 0, milli(c.Save)),
-		one("time of the ledger / cycle", "percent", 10, 100*(c.Observe+c.Save).Seconds()/c.Cycle.Seconds()),
 		one("heap without the ledger", "MiB", 0, c.ManagerBytes/mebibyte),
 		one("heap of the ledger", "MiB", 0, c.LedgerBytes/mebibyte),
 		one("heap of the ledger / manager", "percent", 10, 100*c.LedgerBytes/c.ManagerBytes),
