@@ -201,6 +201,11 @@ type Pricing struct {
 	// Nodes are the prices that the ledger uses for nodes outside the node groups. The first entry that matches a node
 	// applies. Default: the on-demand price in us-east-1 for EC2 instance types with GPUs, and no cost for other nodes.
 	Nodes []NodePrice `json:"nodes,omitempty"`
+
+	// ChargeWholeNodes charges the free GPUs of a node to the queues that keep it running, and divides the wait for its
+	// termination among all that have used it. If it is false, pods pay only for the GPUs that they request, and the
+	// last user pays for the wait. Default: true.
+	ChargeWholeNodes *bool `json:"chargeWholeNodes,omitempty"`
 }
 
 // NodePrice sets the price of nodes that capmgr did not buy.
@@ -210,6 +215,9 @@ type NodePrice struct {
 
 	// HourlyPrice is the price of one node in dollars per hour.
 	HourlyPrice Dollars `json:"hourlyPrice"`
+
+	// Assumed marks the entries that capmgr adds from its own table. It cannot be configured.
+	Assumed bool `json:"-"`
 }
 
 // RayConfiguration selects the Ray workloads that capmgr schedules, and configures the connection to Ray head nodes.

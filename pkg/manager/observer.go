@@ -44,6 +44,7 @@ func (r replica) addObserver(cluster *clusterState, recorder *ledger.Recorder, p
 	if _, err := r.addRayMonitor(cluster, noToken); err != nil {
 		return err
 	}
+	cluster.cache.ReadLabeledQueues()
 	pages.showOnlySpending()
 	record := func(ctx context.Context) error {
 		for clock.Sleep(ctx, time.Second) {

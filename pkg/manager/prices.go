@@ -23,6 +23,7 @@ func WithListPrices(config *v1alpha1.Config) *v1alpha1.Config {
 		pricing.Nodes = append(pricing.Nodes, v1alpha1.NodePrice{
 			NodeSelector: map[string]string{corev1.LabelInstanceTypeStable: t.Name},
 			HourlyPrice:  v1alpha1.Dollars(math.Round(t.PricePerHour * ptr.Deref(pricing.DiscountFactor, 1) * float64(v1alpha1.Dollar))),
+			Assumed:      true,
 		})
 	}
 	return config

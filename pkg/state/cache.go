@@ -130,6 +130,7 @@ func (c *Cache) advance(now time.Time) {
 	c.history.faults.addTo(s)
 	changedNodes := c.newNodeBuilder(s, requests).addNodes()
 	groups.observeNodes(changedNodes)
+	c.history.nodeLosses.addTo(s, c.lastSnapshot.current)
 
 	// Spare capacity follows the pods that have started on those nodes.
 	c.history.recentStarts.addTo(s, changedGangs, c.bufferCache.followsDemand() || buffers.keepsSpareGPUs())

@@ -100,6 +100,9 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		if p != nil && p.Terminating {
 			p.LosesNode = b.losesNode(p, cached.published)
 		}
+		if p != nil {
+			p.LabeledQueue = b.labeledQueue(cached)
+		}
 		b.last.publishPod(cached, p)
 		switch {
 		case !cached.ours && cached.podGroup != "":

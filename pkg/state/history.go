@@ -30,6 +30,7 @@ type memories struct {
 	nodeHistory  nodeHistory
 	groupHistory groupHistory
 	faults       faultHistory
+	nodeLosses   nodeLosses
 	// unusedGPUs records when each running pod stopped using its GPUs.
 	unusedGPUs map[types.UID]time.Time
 }
@@ -48,6 +49,7 @@ func (h *history) reset() {
 		shortLived:   newShortLivedPods(),
 		nodeHistory:  newNodeHistory(),
 		groupHistory: newGroupHistory(),
+		nodeLosses:   nodeLosses{},
 		unusedGPUs:   map[types.UID]time.Time{},
 	}
 }

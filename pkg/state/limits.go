@@ -16,6 +16,7 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	config := c.config
 	snap.SystemNamespace = config.LeaderElection.Namespace
 	snap.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
+	snap.ChargesOnlyRequests = !ptr.Deref(config.Pricing.ChargeWholeNodes, true)
 	limits := &snap.Limits
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
 		limits.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)

@@ -99,6 +99,7 @@ func (t *workloadTree) setOwner(o *owner) bool {
 	changed := !o.equals(t.owners.byUID[uid])
 	if changed {
 		t.markChangedOwner(o)
+		t.markLabeledPods(o)
 	}
 	t.owners.byUID[uid] = o
 	t.owners.need(o.controller.kind)

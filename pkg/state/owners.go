@@ -28,6 +28,8 @@ type ownerCache struct {
 	byUID map[types.UID]*owner
 	jobs  map[types.UID]*batchv1.Job // Each of these Jobs is also in byUID.
 	watches
+
+	readsLabeledQueues bool // See Cache.ReadLabeledQueues.
 }
 
 func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
@@ -123,7 +125,7 @@ func isInAppsGroup(ref *metav1.OwnerReference) bool {
 // inheritedLabels are the labels that pods inherit from their owners.
 var inheritedLabels = []string{
 	v1alpha1.QueueLabel, v1alpha1.LegacyQueueLabel, v1alpha1.PriorityClassLabel, v1alpha1.RayPriorityClassLabel,
-	v1alpha1.PreemptibilityLabel,
+	v1alpha1.PreemptibilityLabel, kueueQueueLabel,
 }
 
 func newOwner(kind schema.GroupVersionKind, o metav1.Object) *owner {

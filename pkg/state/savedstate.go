@@ -25,6 +25,8 @@ type SavedState struct {
 
 	// InterruptedPools records when an interrupted instance was last seen, for each combination of capacity type, instance type and zone.
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
+	// NodeLosses has the workloads that may replace lost pods although their budget is spent. See snapshot.Snapshot.LostPods.
+	NodeLosses map[string]NodeLoss `json:"nodeLosses,omitempty"`
 	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
 	// AutoscalerWaits records since when pods have been waiting for the cluster's own autoscaler.
@@ -94,6 +96,7 @@ func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
 	}
 	maps.Copy(m.groupHistory.interrupted, saved.InterruptedPools)
 	maps.Copy(m.runs.series, saved.Series)
+	maps.Copy(m.nodeLosses, saved.NodeLosses)
 	m.queueHistory.missingSince, m.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
 	m.autoscalerWaits = saved.AutoscalerWaits
 	m.faults.restore(saved.Rejections)
@@ -109,6 +112,9 @@ func (m *memories) save(now time.Time) SavedState {
 		Rejections:    m.faults.saved(),
 
 		AutoscalerWaits: m.autoscalerWaits.saved(now),
+	}
+	if len(m.nodeLosses) > 0 {
+		saved.NodeLosses = maps.Clone(m.nodeLosses)
 	}
 	if len(m.runs.series) > 0 {
 		saved.Series = maps.Clone(m.runs.series)
@@ -126,6 +132,7 @@ func (m *memories) isSaved(saved SavedState, now time.Time) bool {
 		maps.EqualFunc(m.records.savedGangs(now), saved.Gangs, SavedGang.equal) &&
 		maps.EqualFunc(m.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
 		slices.Equal(m.autoscalerWaits.saved(now), saved.AutoscalerWaits) &&
+		maps.EqualFunc(m.nodeLosses, saved.NodeLosses, NodeLoss.equal) &&
 		m.runs.isSaved(saved.Series, now) &&
 		slices.Equal(m.faults.saved(), saved.Rejections)
 }

@@ -305,6 +305,9 @@ type Pod struct {
 	Request   Resources
 	Created   time.Time
 
+	// LabeledQueue is the queue that a label of the pod or of one of its owners names. Only an observer sets it.
+	LabeledQueue string
+
 	// Growth is the part of Request that an in-place resize has added, or may have added, since the pod was bound.
 	Growth Resources
 

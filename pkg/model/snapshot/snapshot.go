@@ -77,6 +77,11 @@ type Snapshot struct {
 
 	// PastUsage comes from the ledger. It is nil until the ledger has been read.
 	PastUsage *PastUsage
+	// ChargesOnlyRequests is true if the free part of a GPU node is charged to the cluster, and not to the pods that keep the node.
+	ChargesOnlyRequests bool
+	// LostPods counts the pods that workloads have lost with their nodes, and that have no successor on a node yet. The key is
+	// Gang.ReplacedBy. It is filled only if there is a monthly budget.
+	LostPods map[string]int
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.
 	KValue float64
 

@@ -12,6 +12,9 @@ type PastUsage struct {
 	// MonthlyCost is what each queue has been charged in the calendar month of AsOf, in UTC, without its descendants.
 	// The cost that has no owner is under the empty name.
 	MonthlyCost map[string]Dollars
+	// DescendantCost is what other queues have been charged in that month while they were below each queue. It is nil if the ledger
+	// was last written by a release that did not record ancestors.
+	DescendantCost map[string]Dollars
 	// HourlyCost is the rate at which MonthlyCost was growing at AsOf.
 	HourlyCost map[string]Dollars
 	// Forecast is what MonthlyCost is expected to be at the end of the month.
@@ -41,6 +44,18 @@ func (u *PastUsage) SpentBy(now time.Time) map[string]Dollars {
 		spent[queue] += hourly.For(uncounted)
 	}
 	return spent
+}
+
+// WithDescendants adds the cost of each queue to its present ancestors. The empty name gets the cost of the whole cluster.
+func (s *Snapshot) WithDescendants(own map[string]Dollars) map[string]Dollars {
+	sums := make(map[string]Dollars, len(own))
+	for queue, cost := range own {
+		sums[""] += cost
+		for q := range s.Ancestry(queue) {
+			sums[q.Name] += cost
+		}
+	}
+	return sums
 }
 
 // MonthOf returns the start and the end of the calendar month of a time, in UTC.

@@ -84,6 +84,7 @@ func (s *source) addType(t *ast.TypeSpec, doc string) {
 	out := &structType{doc: doc}
 	for _, f := range st.Fields.List {
 		switch {
+		case jsonName(f) == "-":
 		case strings.HasPrefix(f.Doc.Text(), "Deprecated:"):
 			out.deprecated = append(out.deprecated, f)
 		case len(f.Names) == 1:
