@@ -1,0 +1,105 @@
+package billing
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Tariff makes the bills for the nodes of one snapshot. It is not safe for concurrent use.
+type Tariff struct {
+	snapshot *snapshot.Snapshot
+	// fixed caches the results of FixedNodes.
+	fixed map[*snapshot.NodeGroup]map[string]bool
+}
+
+// NewTariff returns the Tariff of a snapshot.
+func NewTariff(s *snapshot.Snapshot) *Tariff {
+	return &Tariff{snapshot: s, fixed: map[*snapshot.NodeGroup]map[string]bool{}}
+}
+
+// Bill returns the bill for a node, which may not exist yet.
+func (t *Tariff) Bill(n *snapshot.Node) Bill { return t.BillIn(t.snapshot.NodeGroup(n.Group), n) }
+
+// BillIn is like Bill for a caller that knows the node group. Either the group or the node may be nil.
+func (t *Tariff) BillIn(g *snapshot.NodeGroup, n *snapshot.Node) Bill {
+	b := Bill{Node: n}
+	if g != nil && g.Template != nil {
+		b.MilliGPU = devicesOf(g.Template).physical()
+	}
+	if n != nil {
+		b.Hourly, b.PodsPayAll = n.Price, !t.snapshot.ChargesOnlyRequests && !t.staysAnyway(g, n)
+		// A node may not advertise all of its GPUs yet. A template, on the other hand, may lack the labels that say how they are divided.
+		if d := devicesOf(n); d.areDivided {
+			b.MilliGPU = cmp.Or(d.physical(), b.MilliGPU)
+		} else {
+			b.MilliGPU = max(d.physical(), b.MilliGPU)
+		}
+	}
+	if g != nil {
+		b.Hourly = g.NodeCost(false).Billed
+	}
+	return b
+}
+
+// staysAnyway reports whether a node would also be billed without its pods. Outside the node groups, only Karpenter's nodes are known to
+// go when they are empty.
+func (t *Tariff) staysAnyway(g *snapshot.NodeGroup, n *snapshot.Node) bool {
+	switch {
+	case n.RemovalBlocked != "":
+		return true
+	case g != nil:
+		return t.FixedNodes(g)[n.Name]
+	}
+	return n.Object == nil || n.Object.Labels["karpenter.sh/nodepool"] == "" || n.Object.Labels["karpenter.sh/capacity-type"] == "reserved"
+}
+
+// FixedNodes returns the names of a group's reserved nodes, and of the oldest other nodes that make up its minimum size.
+func (t *Tariff) FixedNodes(g *snapshot.NodeGroup) map[string]bool {
+	if fixed, isKnown := t.fixed[g]; isKnown {
+		return fixed
+	}
+	fixed := map[string]bool{}
+	var others []*snapshot.Instance
+	for k := range g.Instances {
+		switch i := &g.Instances[k]; {
+		case i.Node == "" || i.IsGoing():
+		case i.Reserved:
+			fixed[i.Node] = true
+		case g.Min > 0:
+			others = append(others, i)
+		}
+	}
+	slices.SortFunc(others, func(a, b *snapshot.Instance) int {
+		return cmp.Or(a.Launched.Compare(b.Launched), cmp.Compare(a.ID, b.ID))
+	})
+	for _, i := range others[:min(len(others), max(0, g.Min-len(fixed)))] {
+		fixed[i.Node] = true
+	}
+	t.fixed[g] = fixed
+	return fixed
+}
+
+// HourlyCharge returns what a pod of the snapshot pays now. It is 0 for a pod without a node.
+func (t *Tariff) HourlyCharge(p *snapshot.Pod) snapshot.Dollars {
+	n := t.snapshot.Node(p.Node)
+	if n == nil {
+		return 0
+	}
+	pods := PayingPods(n)
+	k := slices.IndexFunc(pods, func(other *snapshot.Pod) bool { return other.UID == p.UID })
+	if k < 0 {
+		return 0
+	}
+	parts, _ := t.Bill(n).Divide(pods)
+	return parts[k].Hourly()
+}
+
+// PayingPods returns the pods that are charged for a node, which may be nil.
+func PayingPods(n *snapshot.Node) []*snapshot.Pod {
+	if n == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(n.Pods), func(p *snapshot.Pod) bool { return !Pays(p) })
+}
