@@ -1,7 +1,7 @@
 package ledger
 
 import (
-	"cmp"
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -20,12 +20,17 @@ type Accountant struct {
 
 	// lastRate is what all nodes cost when the previous leader last saved the ledger.
 	lastRate rate
-	launches launches
+	// lastUsers has the users of the machines at that time. It is nil once the machines have been seen.
+	lastUsers     map[string][]user
+	treeAtUpgrade tree
+	launches      launches
 }
 
 // NewAccountant returns an Accountant that continues a ledger, which may be empty. The prices are for nodes outside of node groups.
 func NewAccountant(l *Ledger, prices []v1alpha1.NodePrice) *Accountant {
-	return &Accountant{fleet: newFleet(prices), books: openBooks(l), now: l.AsOf, lastRate: l.rate}
+	return &Accountant{
+		fleet: newFleet(prices), books: openBooks(l), now: l.AsOf, lastRate: l.rate, lastUsers: l.users, treeAtUpgrade: l.treeAtUpgrade,
+	}
 }
 
 // SetKeptNodes sets the queues for which empty nodes are kept, as in plan.Plan.KeptFor. It applies from the next call of Observe on.
@@ -49,9 +54,14 @@ func (a *Accountant) start(s *snapshot.Snapshot) {
 	gap := span{a.now, later(a.now, wholeSecond(s.Now))}
 	if gap.from.IsZero() {
 		gap.from, a.books.since, a.books.today = gap.to, gap.to, gap.to.Truncate(Day)
+		a.treeAtUpgrade = tree{}
 	}
 	a.now, a.hasStarted = gap.to, true
 	a.divide(s)
+	a.lastUsers = nil
+	if a.treeAtUpgrade == nil {
+		a.treeAtUpgrade = a.books.tree.nested()
+	}
 	a.launches = launchesAfter(gap.from, a.fleet)
 	a.fill(gap)
 }
@@ -67,8 +77,15 @@ func (a *Accountant) moveTo(t time.Time) {
 // divide replaces the charges of the machines that have changed.
 func (a *Accountant) divide(s *snapshot.Snapshot) {
 	f := a.fleet
+	if !slices.EqualFunc(f.snapshot.Queues, s.Queues, chargeAlike) {
+		a.books.setTree(a.books.tree.with(s), a.now)
+	}
 	for name := range f.update(s) {
-		m := cmp.Or(f.machines[name], &machine{name: name})
+		m := f.machines[name]
+		if m == nil {
+			m = &machine{name: name, users: slices.Clone(a.lastUsers[name])}
+		}
+		m.countUse(a.now)
 		a.books.addCapacity(m.node, -1, a.now)
 		for _, c := range m.charges {
 			a.books.stop(c, a.now)
@@ -98,7 +115,10 @@ func (a *Accountant) Advance(t time.Time) {
 // Ledger returns everything that has been counted.
 func (a *Accountant) Ledger() *Ledger {
 	l := a.totals()
-	l.today.Records = a.books.records()
+	l.today.Records, l.users = a.books.records(), a.lastUsers
+	if a.hasStarted {
+		l.users = a.fleet.users(a.now)
+	}
 	return l
 }
 
@@ -112,6 +132,7 @@ func (a *Accountant) totals() *Ledger {
 	a.Advance(a.now)
 	b := a.books
 	l := &Ledger{Since: b.since, AsOf: a.now, archive: b.archive, today: day{Start: b.today, Entries: b.journal.entries()}, rate: a.lastRate}
+	l.treeAtUpgrade = a.treeAtUpgrade
 	if a.hasStarted {
 		l.rate, l.hourly = b.rates()
 	}

@@ -33,10 +33,10 @@ func TestLifeOfANode(t *testing.T) {
 	c.pass(time.Hour)
 
 	l := c.Ledger()
-	expect(t, l, map[string]hours{"a/train": {Booting: 2, Used: 6, Idle: 3}, "a": {ScaleDown: 4}, "": {Spare: 5}})
+	expect(t, l, map[string]hours{"a/train": {Booting: 2, Used: 6, Idle: 3, Spare: 3}, "a": {ScaleDown: 4}, "": {Spare: 2}})
 	w := l.Workloads(Query{})
 	if len(w) != 1 || !w[0].Finished || w[0].Wait != 90*time.Minute || w[0].Runtime != 2*time.Hour || w[0].MilliGPUs != 3000 ||
-		w[0].MilliGPUsPerPod != 3000 || !w[0].Submitted.Equal(start) || w[0].Usage.Total().Cost != 11*dollar {
+		w[0].MilliGPUsPerPod != 3000 || !w[0].Submitted.Equal(start) || w[0].Usage.Total().Cost != 14*dollar {
 		t.Errorf("got the workloads %+v", w)
 	}
 }
@@ -82,7 +82,7 @@ func TestIdlenessNeedsEvidence(t *testing.T) {
 
 func TestLostWork(t *testing.T) {
 	evict := func(c *cluster) {
-		c.pass(0, plan.Evict{Gang: c.gangs["job"].Ref()})
+		c.pass(0, plan.Evict{Gang: c.gangs["job"].Ref(), Whole: true})
 		c.bind("job", "")
 	}
 	for name, test := range map[string]struct {
@@ -95,7 +95,7 @@ func TestLostWork(t *testing.T) {
 		"hourly checkpoints": {lifetime: snapshot.Lifetime{CheckpointInterval: 4 * time.Hour}, stop: evict, lost: 2, restarts: 1},
 		"saves when evicted": {lifetime: snapshot.Lifetime{CheckpointTime: time.Second}, stop: evict, restarts: 1},
 		"lost node":          {stop: func(c *cluster) { c.removeNode("n"); c.bind("job", "") }, lost: 50, restarts: 1},
-		"refused eviction":   {stop: func(c *cluster) { c.pass(0, plan.Evict{Gang: c.gangs["job"].Ref()}) }},
+		"refused eviction":   {stop: func(c *cluster) { c.pass(0, plan.Evict{Gang: c.gangs["job"].Ref(), Whole: true}) }},
 		"ordinary end":       {stop: func(c *cluster) { c.delete("job") }},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -255,6 +255,7 @@ func TestClockOfTheNextLeaderIsBehind(t *testing.T) {
 func TestMonthAndHours(t *testing.T) {
 	c := newCluster(t)
 	c.addNode("n")
+	c.group.Min = 1
 	c.run("job", "a", 1, "n")
 	c.pass(time.Date(2026, 4, 21, 0, 0, 0, 0, time.UTC).Sub(start))
 	c.save()

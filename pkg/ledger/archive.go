@@ -31,8 +31,11 @@ type daySums struct {
 }
 
 type queueSums struct {
-	cost      snapshot.Dollars
+	cost      map[Ancestors]snapshot.Dollars
 	allocated [24]ResourceTime
+	// lastAncestors are those of the latest entry that has any, which begins at lastStart.
+	lastAncestors Ancestors
+	lastStart     time.Time
 }
 
 func sumsOf(d *day) daySums {
@@ -40,10 +43,13 @@ func sumsOf(d *day) daySums {
 	for k := range d.Entries {
 		e := &d.Entries[k]
 		if sums.queues[e.Queue] == nil {
-			sums.queues[e.Queue] = &queueSums{}
+			sums.queues[e.Queue] = &queueSums{cost: map[Ancestors]snapshot.Dollars{}}
 		}
 		q, hour := sums.queues[e.Queue], e.Start.UTC().Hour()
-		q.cost += e.Usage.Total().Cost
+		q.cost[e.Ancestors] += e.Usage.Total().Cost
+		if e.Ancestors != "" && !e.Start.Before(q.lastStart) {
+			q.lastAncestors, q.lastStart = e.Ancestors, e.Start
+		}
 		q.allocated[hour], sums.capacity[hour] = q.allocated[hour].Add(e.Allocated), sums.capacity[hour].Add(e.Capacity)
 	}
 	return sums
@@ -87,12 +93,12 @@ func (a archive) days(s span, names []string) iter.Seq[*day] {
 }
 
 // monthBefore returns the summaries of the days of a month that are before a day. After loading, they are put together from both rings,
-// which repairs the month after damage.
+// which repairs the month after damage, and after an earlier release has dropped the fields that it does not know.
 func (a archive) monthBefore(start time.Time) (month []*day) {
 	if len(a.month) > 0 && a.month[len(a.month)-1].Start.Before(start) && startOfMonth(a.month[0].Start).Equal(startOfMonth(start)) {
 		return slices.Clone(a.month)
 	}
-	for before := range a.days(span{startOfMonth(start), start}, withoutDetails) {
+	for before := range a.days(span{startOfMonth(start), start}, withDetails) {
 		month = append(month, before.summary())
 	}
 	slices.SortFunc(month, func(x, y *day) int { return x.Start.Compare(y.Start) })

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 type books struct {
 	since   time.Time
 	archive archive
+	// tree has the ancestors with which queues are charged now.
+	tree tree
 
 	today    time.Time
 	journal  journal
@@ -33,7 +36,10 @@ type payer struct {
 	charges, runningPods int
 	rates                [NumCategories]rate
 	reclaimable          rate
-	allocated, capacity  snapshot.Resources
+	marks                Marks
+	// held is the part of the rates that pods hold, in thousandths of GPUs.
+	held                int64
+	allocated, capacity snapshot.Resources
 }
 
 // charge is a share that is being paid for.
@@ -42,6 +48,9 @@ type charge struct {
 	category Category
 	rate     rate
 	pod      *snapshot.Pod
+	free     rate
+	use      int64
+	marks    Marks
 	// isRunning is true for a pod that counts as runtime of its workload.
 	isRunning bool
 	// reclaimable is either zero or equal to rate.
@@ -50,7 +59,7 @@ type charge struct {
 
 func openBooks(l *Ledger) *books {
 	b := &books{
-		since: l.Since, archive: l.archive, today: l.today.Start,
+		since: l.Since, archive: l.archive, today: l.today.Start, tree: lastTree(l.recentDays()),
 		journal: journal{}, payers: map[owner]*payer{}, counts: map[Account]*Counts{},
 	}
 	for _, e := range l.today.Entries {
@@ -83,14 +92,15 @@ func (b *books) payerOf(o owner, now time.Time) *payer {
 // begin starts to charge a share.
 func (b *books) begin(s share, now time.Time) charge {
 	p := b.payerOf(s.owner, now)
-	c := charge{payer: p, category: s.category, rate: s.rate, pod: s.pod}
+	c := charge{payer: p, category: s.category, rate: s.rate, pod: s.pod, free: s.free, use: s.use, marks: s.marks}
 	if s.isReclaimable {
 		c.reclaimable = c.rate
 	}
 	p.charges++
 	p.rates[c.category], p.reclaimable = p.rates[c.category].add(c.rate), p.reclaimable.add(c.reclaimable)
+	p.rates[Spare], p.marks = p.rates[Spare].add(c.free), p.marks.plus(1, c.marks)
 	if c.pod != nil {
-		p.allocated = p.allocated.Add(c.pod.Request)
+		p.allocated, p.held = p.allocated.Add(c.pod.Request), p.held+c.rate.MilliGPU
 	}
 	if p.record == nil {
 		return c
@@ -110,12 +120,24 @@ func (b *books) stop(c charge, now time.Time) {
 	b.book(p, now)
 	p.charges--
 	p.rates[c.category], p.reclaimable = p.rates[c.category].sub(c.rate), p.reclaimable.sub(c.reclaimable)
+	p.rates[Spare], p.marks = p.rates[Spare].sub(c.free), p.marks.plus(-1, c.marks)
 	if c.pod != nil {
-		p.allocated = p.allocated.Sub(c.pod.Request)
+		p.allocated, p.held = p.allocated.Sub(c.pod.Request), p.held-c.rate.MilliGPU
 	}
 	if c.isRunning {
 		p.runningPods--
 	}
+}
+
+// setTree changes the ancestors with which queues are charged from now on.
+func (b *books) setTree(t tree, now time.Time) {
+	if maps.Equal(b.tree, t) {
+		return
+	}
+	for _, p := range b.payers {
+		b.book(p, now)
+	}
+	b.tree = t
 }
 
 // addCapacity adds a node to the capacity of the cluster, or subtracts it if the sign is -1. The node may be nil.
@@ -137,9 +159,9 @@ func (b *books) book(p *payer, until time.Time) {
 	if p.charges == 0 {
 		return
 	}
-	b.post(p, flow{rates: p.rates, reclaimable: p.reclaimable, allocated: p.allocated, capacity: p.capacity}, s)
+	b.post(p, flow{rates: p.rates, reclaimable: p.reclaimable, marks: p.marks, allocated: p.allocated, capacity: p.capacity}, s)
 	if r := p.record; r != nil {
-		r.MilliGPUs = max(r.MilliGPUs, p.allocated.MilliGPU)
+		r.MilliGPUs = max(r.MilliGPUs, p.held)
 		if p.runningPods > 0 {
 			r.run(span{cmp.Or(p.runningSince, s.from), s.to})
 		}
@@ -155,6 +177,7 @@ type flow struct {
 	rates               [NumCategories]rate
 	reclaimable         rate
 	allocated, capacity snapshot.Resources
+	marks               Marks
 	isEstimate          bool
 }
 
@@ -166,7 +189,7 @@ func (b *books) post(p *payer, f flow, s span) {
 			e.Usage.Parts[c] = r.over(hour)
 			counts.Parts[c] = counts.Parts[c].Add(e.Usage.Parts[c])
 		}
-		e.Usage.Reclaimable = f.reclaimable.over(hour)
+		e.Usage.Reclaimable, e.Usage.Marks = f.reclaimable.over(hour), f.marks.over(hour)
 		counts.Reclaimable = counts.Reclaimable.Add(e.Usage.Reclaimable)
 		if f.isEstimate {
 			e.Usage.Estimated = e.Usage.Total()
@@ -175,11 +198,11 @@ func (b *books) post(p *payer, f flow, s span) {
 	}
 }
 
-// writeOff moves a rate from Used to Lost for a span of the past.
-func (b *books) writeOff(p *payer, r rate, s span) {
+// writeOff moves a rate from Used to Lost for a span of the past, and adds some marks to that span.
+func (b *books) writeOff(p *payer, r rate, marks Marks, s span) {
 	for hour := range s.hours() {
 		e, counts, lost := entry{}, b.countsOf(p), r.over(hour)
-		e.Usage.Parts[Used], e.Usage.Parts[Lost] = Amount{}.Sub(lost), lost
+		e.Usage.Parts[Used], e.Usage.Parts[Lost], e.Usage.Marks = Amount{}.Sub(lost), lost, marks.over(hour)
 		counts.Destroyed = counts.Destroyed.Add(lost)
 		b.enter(p, hour, e)
 	}
@@ -187,10 +210,10 @@ func (b *books) writeOff(p *payer, r rate, s span) {
 
 // enter adds the same amounts to the account of a payer and to its workload.
 func (b *books) enter(p *payer, hour span, e entry) {
-	e.Start, e.Account = hour.from.Truncate(time.Hour), p.account
+	e.Start, e.Account, e.Ancestors = hour.from.Truncate(time.Hour), p.account, b.tree.of(p.account.Queue)
 	b.journal.add(e)
 	if p.record != nil {
-		p.record.add(e.Start, e.Usage)
+		p.record.add(e)
 	}
 }
 
@@ -275,6 +298,7 @@ func (b *books) closeDay(next time.Time, s *snapshot.Snapshot) {
 	b.bookAll(b.today.Add(Day), s)
 	b.archive = b.archive.with(&day{Start: b.today, Entries: b.journal.entries(), Records: b.records()}, b.since)
 	b.today, b.journal, b.finished = next, journal{}, nil
+	b.tree = b.tree.pruned(lastTree(b.archive.recent), s)
 	for _, p := range b.payers {
 		if p.record != nil {
 			p.record.Booked = nil

@@ -21,6 +21,8 @@ type day struct {
 type entry struct {
 	Start time.Time `json:"start"`
 	Account
+	// Ancestors are those that the queue had when it was charged.
+	Ancestors Ancestors `json:"ancestors,omitempty"`
 
 	Usage     Usage        `json:"usage,omitzero"`
 	Allocated ResourceTime `json:"allocated,omitzero"`
@@ -29,15 +31,16 @@ type entry struct {
 }
 
 type entryKey struct {
-	start int64
+	start     int64
+	ancestors Ancestors
 	Account
 }
 
-// journal adds up entries that have the same time and account.
+// journal adds up entries that have the same time, account and ancestors.
 type journal map[entryKey]*entry
 
 func (j journal) add(e entry) {
-	key := entryKey{e.Start.Unix(), e.Account}
+	key := entryKey{e.Start.Unix(), e.Ancestors, e.Account}
 	sum := j[key]
 	if sum == nil {
 		j[key] = new(e)
@@ -54,7 +57,7 @@ func (j journal) entries() []entry {
 	}
 	entries := make([]entry, 0, len(j))
 	for _, account := range slices.SortedFunc(maps.Keys(byAccount), Account.compare) { // Names are slow to compare, so each is sorted once.
-		slices.SortFunc(byAccount[account], func(a, b *entry) int { return a.Start.Compare(b.Start) })
+		slices.SortFunc(byAccount[account], func(a, b *entry) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Ancestors, b.Ancestors)) })
 		for _, e := range byAccount[account] {
 			entries = append(entries, *e)
 		}
@@ -67,28 +70,34 @@ func (d *day) summary() *day {
 	j := journal{}
 	for _, e := range d.Entries {
 		if e.Usage != (Usage{}) {
-			j.add(entry{Start: e.Start.Truncate(Day), Account: e.Account, Usage: e.Usage})
+			j.add(entry{Start: e.Start.Truncate(Day), Account: e.Account, Ancestors: e.Ancestors, Usage: e.Usage})
 		}
 	}
 	return &day{Start: d.Start, Entries: j.entries()}
 }
 
 // reduced returns the day with the same totals and less detail. Only the costliest workloads and accounts keep their
-// names. Among the other accounts, the costliest queues keep their names.
-func (d *day) reduced(workloads, accounts int) *day {
+// names. Among the other accounts, the costliest queues keep their names, and as many of them as accounts also keep their hours.
+func (d *day) reduced(workloads, accounts, queues int) *day {
 	named := costliestAccounts(d.Entries, accounts, func(a Account) Account { return a })
 	if len(d.Records) <= workloads && !slices.ContainsFunc(d.Entries, func(e entry) bool { return !named[e.Account] }) {
 		return d
 	}
-	queues := costliestAccounts(d.Entries, accounts, func(a Account) Account { return Account{Queue: a.Queue} })
-	j := journal{}
+	queueOf := func(a Account) Account { return Account{Queue: a.Queue} }
+	hourly, daily := costliestAccounts(d.Entries, accounts, queueOf), costliestAccounts(d.Entries, queues, queueOf)
+	// The sum of a date goes into an hour in which the queue was charged, because the fair share skips hours without nodes.
+	j, hourOfDate := journal{}, map[entryKey]time.Time{}
 	for _, e := range d.Entries {
 		switch {
 		case named[e.Account]:
-		case queues[Account{Queue: e.Queue}]:
+		case hourly[queueOf(e.Account)]:
 			e.Namespace = Other
+		case daily[queueOf(e.Account)]:
+			date := entryKey{e.Start.Truncate(Day).Unix(), e.Ancestors, queueOf(e.Account)}
+			hourOfDate[date] = cmp.Or(hourOfDate[date], e.Start)
+			e.Start, e.Namespace = hourOfDate[date], Other
 		default:
-			e.Account = Account{Other, Other}
+			e.Account, e.Ancestors = Account{Other, Other}, noAncestors
 		}
 		j.add(e)
 	}
@@ -102,6 +111,7 @@ func costliestAccounts(entries []entry, limit int, groupOf func(Account) Account
 	for _, e := range entries {
 		totals[groupOf(e.Account)] = totals[groupOf(e.Account)].Add(e.Usage.Total())
 	}
+	delete(totals, Account{})
 	sorted := slices.SortedFunc(maps.Keys(totals), func(a, b Account) int { return cmp.Or(totals[b].Compare(totals[a]), a.compare(b)) })
 	set := map[Account]bool{{}: true}
 	for _, a := range sorted[:min(limit, len(sorted))] {

@@ -30,6 +30,9 @@ type cluster struct {
 	gangs     map[string]*snapshot.Gang
 	unmanaged []*snapshot.Pod
 	requests  []*snapshot.CapacityRequest
+	queues    []*snapshot.Queue
+
+	chargesOnlyRequests bool
 }
 
 func newCluster(t *testing.T) *cluster {
@@ -122,6 +125,7 @@ func (c *cluster) snapshot() *snapshot.Snapshot {
 	group := c.group
 	group.Instances = slices.Clone(group.Instances)
 	s := &snapshot.Snapshot{Now: c.time, NodeGroups: []*snapshot.NodeGroup{&group}, CapacityRequests: c.requests}
+	s.Queues, s.ChargesOnlyRequests = c.queues, c.chargesOnlyRequests
 	pods := slices.Clone(c.unmanaged)
 	for _, g := range c.gangs {
 		g = new(*g)

@@ -5,9 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"k8s.io/apimachinery/pkg/labels"
-
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -17,16 +16,19 @@ type fleet struct {
 	// idleAfter is the time in the idle policy for workloads without a Queue.
 	idleAfter time.Duration
 	snapshot  *snapshot.Snapshot
+	tariff    *billing.Tariff
 
 	machines map[string]*machine
 	// groups has each node group as the cloud last listed it without an error.
 	groups map[string]*snapshot.NodeGroup
+	// groupPrices has the prices of these groups.
+	groupPrices map[string]price
 	// notes has the few machines about which the cloud or a purchase says more than their node does.
 	notes map[string]note
 	// due has the times at which machines change their category although nothing happens.
 	due map[string]time.Time
-	// evicted has when a plan last evicted each gang.
-	evicted map[snapshot.GangID]time.Time
+	// evicted has when a plan last evicted each pod, by its UID.
+	evicted map[string]time.Time
 	// keptFor has the queue for which the last plan kept a node.
 	keptFor map[string]string
 	// rayClusters has the owner of each RayCluster, by its UID.
@@ -37,10 +39,17 @@ type fleet struct {
 type machine struct {
 	name string
 	// node is nil for an instance without a node.
-	node *snapshot.Node
-	// lastUser pays while the empty node waits for scale-down.
+	node  *snapshot.Node
+	price price
+	// mayGo is true if the machine is charged to those who keep it running.
+	mayGo   bool
+	charges []charge
+
+	// users has the use until countedUntil.
+	users        []user
+	countedUntil time.Time
+	// lastUser is the buyer, or the account that has last paid for the machine.
 	lastUser Account
-	charges  []charge
 }
 
 // note is what the cloud and the open purchases say about an instance.
@@ -55,6 +64,8 @@ type note struct {
 	gang      snapshot.GangID
 	// keptFor is the queue that wants the node to stay, even if it is empty.
 	keptFor string
+	// isFixed is true for the nodes in billing.Tariff.FixedNodes.
+	isFixed bool
 }
 
 func newFleet(prices []v1alpha1.NodePrice) *fleet {
@@ -64,7 +75,7 @@ func newFleet(prices []v1alpha1.NodePrice) *fleet {
 		snapshot:    &snapshot.Snapshot{},
 		machines:    map[string]*machine{},
 		due:         map[string]time.Time{},
-		evicted:     map[snapshot.GangID]time.Time{},
+		evicted:     map[string]time.Time{},
 		rayClusters: map[string]owner{},
 	}
 }
@@ -72,7 +83,7 @@ func newFleet(prices []v1alpha1.NodePrice) *fleet {
 // update moves to another snapshot, and returns the names of the machines whose shares may have changed.
 func (f *fleet) update(s *snapshot.Snapshot) map[string]bool {
 	changed, before := map[string]bool{}, f.snapshot
-	f.snapshot = s
+	f.snapshot, f.tariff = s, billing.NewTariff(s)
 
 	markNode := func(n *snapshot.Node) { changed[n.Name] = true }
 	snapshot.Diff(before.Nodes, s.Nodes, func(n *snapshot.Node) string { return n.Name }, markNode, markNode)
@@ -130,14 +141,15 @@ func gangID(g *snapshot.Gang) snapshot.GangID { return g.ID }
 
 // updateGroups reports whether the price or the size of any node group has changed.
 func (f *fleet) updateGroups() (changed bool) {
-	old := f.groups
+	old, oldPrices := f.groups, f.groupPrices
+	f.groupPrices = make(map[string]price, len(old))
 	f.groups = make(map[string]*snapshot.NodeGroup, len(old))
 	for _, g := range f.snapshot.NodeGroups {
 		if g.ObservationError != "" && old[g.Name] != nil {
 			g = old[g.Name]
 		}
-		f.groups[g.Name] = g
-		changed = changed || old[g.Name] == nil || rateOfGroup(g) != rateOfGroup(old[g.Name])
+		f.groups[g.Name], f.groupPrices[g.Name] = g, f.priceOfGroup(g)
+		changed = changed || old[g.Name] == nil || f.rateOfGroup(g) != f.rateOfGroup(old[g.Name]) || f.groupPrices[g.Name] != oldPrices[g.Name]
 	}
 	return changed
 }
@@ -147,10 +159,10 @@ func (f *fleet) takeNotes() map[string]note {
 	for _, listed := range f.snapshot.NodeGroups {
 		// While the cloud cannot be read, nodes do not know their group, but they are still billed.
 		g := f.groups[listed.Name]
-		isOutdated := g != listed
+		isOutdated, fixed := g != listed, f.tariff.FixedNodes(g)
 		for k := range g.Instances {
 			i := &g.Instances[k]
-			isOrdinary := i.Node != "" && !i.IsGoing() && requests[i.ID] == nil && f.keptFor[i.Node] == ""
+			isOrdinary := i.Node != "" && !i.IsGoing() && requests[i.ID] == nil && f.keptFor[i.Node] == "" && !fixed[i.Node]
 			if i.NotLaunched || isOrdinary && !isOutdated || isOutdated && i.Node != "" && f.snapshot.Node(i.Node) == nil {
 				continue
 			}
@@ -175,7 +187,7 @@ func (f *fleet) requestsByInstance() map[string]*snapshot.CapacityRequest {
 // noteOf returns the note for an instance. Its open request may be nil.
 func (f *fleet) noteOf(g *snapshot.NodeGroup, i *snapshot.Instance, r *snapshot.CapacityRequest) note {
 	n := note{group: g.Name, isTerminating: i.State == snapshot.InstanceTerminating, isReleased: i.State == snapshot.InstanceReleasing}
-	n.keptFor = f.keptFor[i.Node]
+	n.keptFor, n.isFixed = f.keptFor[i.Node], f.tariff.FixedNodes(g)[i.Node]
 	if i.Node == "" || n.isReleased {
 		n.buyer.Queue = i.Queue
 	}
@@ -210,32 +222,10 @@ func (f *fleet) groupOf(m *machine) *snapshot.NodeGroup {
 	return f.groups[m.node.Group]
 }
 
-// rateOf returns the GPUs and the price of a whole machine. Unhealthy GPUs are paid for too.
-func (f *fleet) rateOf(m *machine) (r rate) {
-	if g := f.groupOf(m); g != nil {
-		r = rateOfGroup(g)
-	} else if m.node.Object != nil {
-		r.Hourly = f.configuredPrice(m.node.Object.Labels)
-	}
-	if m.node != nil {
-		r.MilliGPU = max(r.MilliGPU, m.node.Allocatable.MilliGPU+1000*int64(len(m.node.UnhealthyGPUs)))
-	}
-	return r
+func (f *fleet) billOf(m *machine) billing.Bill {
+	bill := f.tariff.BillIn(f.groupOf(m), m.node)
+	bill.Hourly = f.priceOf(m).hourly
+	return bill
 }
 
-func rateOfGroup(g *snapshot.NodeGroup) rate {
-	r := rate{Hourly: g.NodeCost(false).Billed}
-	if g.Template != nil {
-		r.MilliGPU = g.Template.Allocatable.MilliGPU
-	}
-	return r
-}
-
-func (f *fleet) configuredPrice(node labels.Set) snapshot.Dollars {
-	for _, p := range f.prices {
-		if labels.ValidatedSetSelector(p.NodeSelector).Matches(node) {
-			return snapshot.Dollars(p.HourlyPrice.Micros())
-		}
-	}
-	return 0
-}
+func (f *fleet) rateOfGroup(g *snapshot.NodeGroup) rate { return rate(f.tariff.BillIn(g, nil).Rate) }

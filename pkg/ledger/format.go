@@ -32,6 +32,8 @@ const (
 	maxJSONBytes   = 16 << 20
 	maxWorkloads   = 5000
 	maxAccounts    = 1000
+	// MaxQueues is the number of queues on one day for which the sums that budgets need are exact.
+	MaxQueues = 3000
 )
 
 var (
@@ -68,16 +70,33 @@ type document struct {
 	// Rate is what all nodes cost at that time. Only the head has it.
 	Rate rate   `json:"rate,omitzero"`
 	Days []*day `json:"days"`
+
+	// TreeAtUpgrade has the ancestors for the entries that an earlier release has stored without any. Only the head has it. That release
+	// drops the field, so a head without it tells of an upgrade.
+	TreeAtUpgrade tree `json:"treeAtUpgrade,omitzero"`
+	// Users has the users of each node. Only the head has them.
+	Users map[string][]user `json:"users,omitempty"`
 }
 
-// encode returns the stored form of a document. It gives up details until the result fits: first workloads, and then also accounts.
+// encode returns the stored form of a document. It gives up details until the result fits: first workloads, then also the
+// users of nodes and accounts, and queues last.
 func (doc document) encode(compression int) []byte {
-	const roundsWithAllAccounts = 3
+	const roundsWithAllAccounts, roundsWithAllQueues = 3, 13
 	days := doc.Days
 	doc.Version, doc.Days = formatVersion, make([]*day, len(days))
 	for round := 0; ; round++ {
+		accounts, queues := maxAccounts>>max(0, round-roundsWithAllAccounts), MaxQueues>>max(0, round-roundsWithAllQueues)
+		if len(days) > 1 { // Budgets do not depend on the summary of a month.
+			queues = accounts
+		}
+		if round > roundsWithAllAccounts {
+			doc.Users = nil
+		}
+		if queues == 0 {
+			doc.TreeAtUpgrade = nil
+		}
 		for k, d := range days {
-			doc.Days[k] = d.reduced(maxWorkloads>>round, maxAccounts>>max(0, round-roundsWithAllAccounts))
+			doc.Days[k] = d.reduced(maxWorkloads>>round, accounts, queues)
 		}
 		if data := doc.compressed(compression); data != nil && len(data) <= maxObjectBytes {
 			return data

@@ -19,7 +19,7 @@ func (a *Accountant) fill(gap span) {
 	gone := a.lastRate
 	for name, m := range a.fleet.machines {
 		if !created[name].After(gap.from) {
-			gone = gone.sub(a.fleet.rateOf(m))
+			gone = gone.sub(rate(a.fleet.billOf(m).Rate))
 		}
 	}
 	gone = rate{max(0, gone.MilliGPU), max(0, gone.Hourly)}
@@ -32,7 +32,7 @@ func (a *Accountant) fill(gap span) {
 			a.estimate(m, span{later(today.from, created[name]), today.to}, created[name].After(gap.from))
 		}
 		if gone != (rate{}) {
-			b.post(b.payerOf(owner{}, a.now), estimateOf(ScaleDown, gone), span{today.from, earlier(today.to, middle)})
+			b.post(b.payerOf(owner{}, a.now), estimateOf(ScaleDown, gone, price{}), span{today.from, earlier(today.to, middle)})
 		}
 		if end.After(gap.to) {
 			return
@@ -49,21 +49,24 @@ func (a *Accountant) estimate(m *machine, s span, isNew bool) {
 		b.post(nobody, flow{capacity: m.node.Allocatable}, s)
 	}
 	for _, c := range m.charges {
-		f, started := estimateOf(c.category, c.rate), s.from
+		paid := c.rate.add(c.free)
+		f, started := estimateOf(c.category, c.rate, m.price), s.from
+		f.rates[Spare], f.marks = f.rates[Spare].add(c.free), m.price.marks(paid)
 		if c.pod != nil {
+			f.marks[Unmeasured] = f.rates[Used].MilliGPU
 			f.allocated, started = c.pod.Request, later(s.from, earlier(s.to, wholeSecond(c.pod.Started)))
 		}
 		b.post(c.payer, f, span{started, s.to})
 		if isNew {
-			b.post(c.payer, estimateOf(Booting, c.rate), span{s.from, started})
+			b.post(c.payer, estimateOf(Booting, paid, m.price), span{s.from, started})
 		} else {
-			b.post(nobody, estimateOf(Spare, c.rate), span{s.from, started})
+			b.post(nobody, estimateOf(Spare, paid, m.price), span{s.from, started})
 		}
 	}
 }
 
-func estimateOf(c Category, r rate) flow {
-	f := flow{isEstimate: true}
+func estimateOf(c Category, r rate, p price) flow {
+	f := flow{isEstimate: true, marks: p.marks(r)}
 	f.rates[c] = r
 	return f
 }
@@ -125,7 +128,8 @@ func (a *Accountant) bookLateLaunches() {
 			return
 		}
 		var f flow
-		f.rates[Booting] = rateOfGroup(g)
+		f.rates[Booting] = a.fleet.rateOfGroup(g)
+		f.marks = a.fleet.groupPrices[g.Name].marks(f.rates[Booting])
 		a.books.post(a.books.payerOf(a.fleet.notes[machineName(i)].buyer, a.now), f, span{wholeSecond(i.Launched), a.now})
 	})
 }

@@ -1,9 +1,6 @@
 package ledger
 
-import (
-	"slices"
-	"time"
-)
+import "time"
 
 // Hour has what the pods of each queue requested during one hour, and what the nodes offered.
 type Hour struct {
@@ -16,7 +13,7 @@ type Hour struct {
 // Hours returns the hours of the last five weeks and of the current day, the oldest first. The last one ends at AsOf, and
 // hours in which the cluster had no nodes are left out. It decodes nothing.
 func (l *Ledger) Hours() (hours []Hour) {
-	for _, d := range append(slices.Clone(l.archive.recent), sumsOf(&l.today)) {
+	for _, d := range l.recentDays() {
 		for hour, capacity := range d.capacity {
 			if capacity == (ResourceTime{}) {
 				continue

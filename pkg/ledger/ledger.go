@@ -22,6 +22,9 @@ type Ledger struct {
 	archive archive
 	today   day
 	rate    rate
+	// These are the fields of the same names in document.
+	treeAtUpgrade tree
+	users         map[string][]user
 	// hourly is what each queue costs at AsOf. It is not stored.
 	hourly map[string]snapshot.Dollars
 }
@@ -32,6 +35,10 @@ type Query struct {
 	From, To time.Time
 	// Includes selects accounts, for example the ones that a user may see. If it is nil, all are selected.
 	Includes func(Account) bool
+	// Subtree selects a queue, and what was spent while other queues were below it. It may be empty, and Workloads ignores it.
+	Subtree string
+	// SplitsDates and SplitsAncestors make Rows return separate rows for each Row.Date and each Row.Ancestors.
+	SplitsDates, SplitsAncestors bool
 }
 
 // Rounded returns the query with its period extended to multiples of a step.
@@ -42,6 +49,11 @@ func (q Query) Rounded(step time.Duration) Query {
 
 func (q Query) selects(at time.Time, a Account) bool {
 	return !at.Before(q.From) && (q.To.IsZero() || at.Before(q.To)) && (q.Includes == nil || q.Includes(a))
+}
+
+func (l *Ledger) selects(q Query, at time.Time, a Account, stored Ancestors) bool {
+	isInSubtree := q.Subtree == "" || q.Subtree == a.Queue || slices.Contains(l.ancestorsOf(a.Queue, stored).Names(), q.Subtree)
+	return isInSubtree && q.selects(at, a)
 }
 
 // days yields the days that may have something for a query. Days after its end may have corrections for lost work.
@@ -79,36 +91,65 @@ type Row struct {
 	Account
 
 	Workload snapshot.ObjectRef
-	Usage    Usage
+	// Date and Ancestors are zero unless the query asks for them.
+	Date      time.Time
+	Ancestors Ancestors
+	Usage     Usage
 }
 
 // Rows returns the usage during the whole days that a query touches, the costliest row first. All groupings have the same total.
 func (l *Ledger) Rows(q Query, by Grouping) []Row {
-	q, names, sums := q.Rounded(Day), withoutDetails, map[owner]Usage{}
+	q, names, sums := q.Rounded(Day), withoutDetails, map[rowKey]Usage{}
 	if by == ByWorkload {
 		names = withDetails
 	}
 	for d := range l.days(q, names) {
 		for _, e := range d.Entries {
-			if key := (owner{Account: by.of(e.Account)}); q.selects(e.Start, e.Account) {
+			if l.selects(q, e.Start, e.Account, e.Ancestors) {
+				key := l.keyOf(q, by.of(e.Account), e.Start, e.Ancestors)
 				sums[key] = sums[key].Add(e.Usage)
 			}
 		}
 		if by == ByWorkload {
-			moveToWorkloads(sums, d.Records, q)
+			l.moveToWorkloads(sums, d.Records, q)
 		}
 	}
 	var rows []Row
 	for key, u := range sums {
 		if u != (Usage{}) {
-			rows = append(rows, Row{key.Account, key.workload, u.settled()})
+			rows = append(rows, Row{key.Account, key.workload, key.date, key.ancestors, u.settled()})
 		}
 	}
 	slices.SortFunc(rows, func(a, b Row) int {
-		return cmp.Or(b.Usage.Total().Compare(a.Usage.Total()), a.compare(b.Account), compareRefs(a.Workload, b.Workload))
+		return cmp.Or(b.Usage.Total().Compare(a.Usage.Total()), a.compare(b.Account), compareRefs(a.Workload, b.Workload),
+			a.Date.Compare(b.Date), cmp.Compare(a.Ancestors, b.Ancestors))
 	})
 	return rows
 }
+
+// rowKey is what tells rows apart.
+type rowKey struct {
+	owner
+	date      time.Time
+	ancestors Ancestors
+}
+
+func (l *Ledger) keyOf(q Query, a Account, at time.Time, stored Ancestors) rowKey {
+	key := rowKey{owner: owner{Account: a}}
+	if q.SplitsDates {
+		key.date = at.UTC().Truncate(Day)
+	}
+	if q.SplitsAncestors {
+		key.ancestors = l.ancestorsOf(a.Queue, stored)
+	}
+	return key
+}
+
+// KeptSince returns the time before which totals have expired.
+func (l *Ledger) KeptSince() time.Time { return startOfMonth(l.AsOf).AddDate(0, -Months, 0) }
+
+// WorkloadsKeptSince returns the time before which the amounts of single workloads have expired.
+func (l *Ledger) WorkloadsKeptSince() time.Time { return l.today.Start.Add(-DetailDays * Day) }
 
 func (by Grouping) of(a Account) Account {
 	switch by {
@@ -121,12 +162,14 @@ func (by Grouping) of(a Account) Account {
 }
 
 // moveToWorkloads takes the usage of workloads out of the sums of their accounts.
-func moveToWorkloads(sums map[owner]Usage, records []*record, q Query) {
+func (l *Ledger) moveToWorkloads(sums map[rowKey]Usage, records []*record, q Query) {
 	for _, r := range records {
-		rest, own := owner{Account: r.Account()}, owner{r.Account(), r.Ref}
 		for _, booked := range r.Booked {
-			if q.selects(booked.Date, r.Account()) {
-				sums[rest], sums[own] = sums[rest].combine(booked.Usage, Amount.Sub), sums[own].Add(booked.Usage)
+			if l.selects(q, booked.Date, r.Account(), booked.Ancestors) {
+				rest := l.keyOf(q, r.Account(), booked.Date, booked.Ancestors)
+				own := rest
+				own.workload = r.Ref
+				sums[rest], sums[own] = sums[rest].plus(-1, booked.Usage), sums[own].Add(booked.Usage)
 			}
 		}
 	}
@@ -148,12 +191,12 @@ func (l *Ledger) Series(q Query, step time.Duration) (points []Point) {
 	sums := map[int64]Usage{}
 	for d := range l.days(q, names) {
 		for _, e := range d.Entries {
-			if start := e.Start.Truncate(step).Unix(); q.selects(e.Start, e.Account) {
+			if start := e.Start.Truncate(step).Unix(); l.selects(q, e.Start, e.Account, e.Ancestors) {
 				sums[start] = sums[start].Add(e.Usage)
 			}
 		}
 	}
-	oldest := later(l.Since.Truncate(step), startOfMonth(l.AsOf).AddDate(0, -Months, 0))
+	oldest := later(l.Since.Truncate(step), l.KeptSince())
 	for start := range sums {
 		oldest = earlier(oldest, time.Unix(start, 0).UTC())
 	}

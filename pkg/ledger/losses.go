@@ -16,17 +16,27 @@ const (
 	evictionTime = 15 * time.Minute
 )
 
-// noteEvictions remembers which gangs a plan evicts. They lose their work only when a snapshot shows that they have
-// stopped, because an eviction may be refused.
+// noteEvictions remembers which pods a plan evicts. They lose their work only when a snapshot shows that their gang has
+// stopped, because an eviction may be refused. Their successors are other pods, so the end of these is not put down to the eviction.
 func (a *Accountant) noteEvictions(steps []plan.Step) {
 	evicted := a.fleet.evicted
-	maps.DeleteFunc(evicted, func(_ snapshot.GangID, at time.Time) bool { return a.now.Sub(at) > evictionTime })
+	maps.DeleteFunc(evicted, func(_ string, at time.Time) bool { return a.now.Sub(at) > evictionTime })
 	for _, step := range steps {
-		if id := evictedBy(step); id != "" {
-			evicted[id] = a.now
+		if evict, isEviction := step.(plan.Evict); isEviction && !evict.Whole {
+			for _, p := range evict.Pods {
+				evicted[p.UID] = a.now
+			}
+		} else if g := a.fleet.snapshot.Gang(evictedBy(step)); g != nil {
+			for _, p := range g.Members {
+				if p.Node != "" {
+					evicted[p.UID] = a.now
+				}
+			}
 		}
 	}
 }
+
+func (f *fleet) isEvicted(p *snapshot.Pod) bool { return !f.evicted[p.UID].IsZero() }
 
 // evictedBy returns the gang whose pods a step evicts, or the empty ID.
 func evictedBy(step plan.Step) snapshot.GangID {
@@ -44,39 +54,70 @@ func evictedBy(step plan.Step) snapshot.GangID {
 // bookLosses writes off the work of the gangs that an eviction or the loss of a node has stopped since the last snapshot. A
 // gang that keeps its minimum loses nothing.
 func (a *Accountant) bookLosses(s *snapshot.Snapshot) {
-	snapshot.Diff(a.fleet.snapshot.Gangs, s.Gangs, gangID, func(g *snapshot.Gang) {
-		if after := s.Gang(g.ID); !isWorking(g) || after != nil && (isWorking(after) || after.End != nil) {
+	f, stopped := a.fleet, map[*payer][]*snapshot.Gang{}
+	wasStopped := func(p *snapshot.Pod) bool {
+		return p.Node != "" && !isLeaving(p) && (f.isEvicted(p) || isLost(s.Node(p.Node)))
+	}
+	snapshot.Diff(f.snapshot.Gangs, s.Gangs, gangID, func(g *snapshot.Gang) {
+		after := s.Gang(g.ID)
+		keepsWork := after != nil && (isWorking(after) || after.End != nil)
+		if keepsWork || !isWorking(g) || !slices.ContainsFunc(g.Members, wasStopped) {
 			return
 		}
-		_, wasEvicted := a.fleet.evicted[g.ID]
-		if wasEvicted || slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" && isLost(s.Node(p.Node)) }) {
-			a.writeOff(g)
+		if p := a.books.payers[ownerOfGang(g)]; p != nil && p.record != nil {
+			stopped[p] = append(stopped[p], g)
 		}
 	}, func(*snapshot.Gang) {})
+	for p, gangs := range stopped {
+		a.restart(p, gangs, s)
+	}
 }
 
-// writeOff books the work of a gang since its last checkpoint as lost.
-func (a *Accountant) writeOff(g *snapshot.Gang) {
-	p := a.books.payers[ownerOfGang(g)]
-	if p == nil || p.record == nil {
-		return
-	}
+// restart books that some gangs of one workload have been stopped.
+func (a *Accountant) restart(p *payer, gangs []*snapshot.Gang, s *snapshot.Snapshot) {
 	a.books.book(p, a.now)
-	r, longest := p.record, time.Duration(0)
+	r, longest, stillRunning := p.record, time.Duration(0), p.runningPods
+	for _, g := range gangs {
+		longest = max(longest, a.writeOff(p, g, s))
+		for _, pod := range g.Members {
+			if a.fleet.chargeOf(pod).isRunning {
+				stillRunning--
+			}
+		}
+	}
+	if !r.isStopped {
+		r.Restarts++
+	}
+	r.isStopped, r.stoppedAt = true, a.now
+	if stillRunning <= 0 { // Otherwise, other gangs of the workload keep their work.
+		r.Runtime, r.WorkingSince = max(0, r.Runtime-longest), a.now
+	}
+}
+
+// writeOff books the work of a gang since its last checkpoint as lost, and returns how long that work took.
+func (a *Accountant) writeOff(p *payer, g *snapshot.Gang, s *snapshot.Snapshot) (longest time.Duration) {
+	lostSpotNode := slices.ContainsFunc(g.Members, func(pod *snapshot.Pod) bool {
+		m := a.fleet.machines[pod.Node]
+		return m != nil && m.price.isSpot && isLost(s.Node(pod.Node))
+	})
 	for _, pod := range g.Members {
 		c := a.fleet.chargeOf(pod)
 		if c.payer != p || c.category != Used || savesWork(g, pod) {
 			continue
 		}
-		ran := a.now.Sub(later(wholeSecond(pod.Started), r.WorkingSince))
+		ran := a.now.Sub(later(wholeSecond(pod.Started), p.record.WorkingSince))
 		if g.CheckpointInterval > 0 {
 			ran %= g.CheckpointInterval
 		}
 		ran = min(ran, maxLoss).Truncate(time.Second)
-		a.books.writeOff(p, c.rate, span{a.now.Add(-ran), a.now})
+		var marks Marks
+		if lostSpotNode {
+			marks[SpotLoss] = int64(c.rate.Hourly+c.free.Hourly) + c.marks[SpotDiscount]
+		}
+		a.books.writeOff(p, c.rate, marks, span{a.now.Add(-ran), a.now})
 		longest = max(longest, ran)
 	}
-	r.Restarts, r.Runtime, r.WorkingSince = r.Restarts+1, max(0, r.Runtime-longest), a.now
+	return longest
 }
 
 // chargeOf returns the zero value if a pod is not charged.

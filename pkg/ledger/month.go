@@ -14,6 +14,8 @@ type Month struct {
 	Start, End time.Time
 	// ToDate is what has been spent.
 	ToDate map[string]snapshot.Dollars
+	// OfDescendants is what other queues have spent while they were below each queue.
+	OfDescendants map[string]snapshot.Dollars
 	// Forecast is what will have been spent at the end, if the average of the last week continues.
 	Forecast map[string]snapshot.Dollars
 }
@@ -22,23 +24,21 @@ type Month struct {
 func (l *Ledger) Month() Month {
 	start := startOfMonth(l.AsOf)
 	m := Month{Start: start, End: start.AddDate(0, 1, 0), ToDate: map[string]snapshot.Dollars{}, Forecast: map[string]snapshot.Dollars{}}
+	m.OfDescendants = map[string]snapshot.Dollars{}
 
 	// A whole week evens out weekends. The first minutes of a new ledger say little, so they count as at least an hour.
 	week, recent := l.today.Start.Add(-7*Day), map[string]snapshot.Dollars{}
 	ahead := m.End.Sub(l.AsOf).Hours() / max(1, l.AsOf.Sub(later(week, l.Since)).Hours())
 
-	for _, d := range append(slices.Clone(l.archive.recent), sumsOf(&l.today)) {
+	for _, d := range l.recentDays() {
 		for queue, sums := range d.queues {
-			cost := sums.cost
-			if cost == 0 {
-				continue
-			}
-			if !d.start.Before(start) {
-				m.ToDate[queue] += cost
-				m.Forecast[queue] += cost
-			}
-			if !d.start.Before(week) {
-				recent[queue] += cost
+			for ancestors, cost := range sums.cost {
+				if cost != 0 && !d.start.Before(start) {
+					m.add(queue, l.ancestorsOf(queue, ancestors), cost)
+				}
+				if cost != 0 && !d.start.Before(week) {
+					recent[queue] += cost
+				}
 			}
 		}
 	}
@@ -48,10 +48,26 @@ func (l *Ledger) Month() Month {
 	return m
 }
 
+func (m Month) add(queue string, ancestors Ancestors, cost snapshot.Dollars) {
+	m.ToDate[queue] += cost
+	m.Forecast[queue] += cost
+	for _, name := range ancestors.Names() {
+		m.OfDescendants[name] += cost
+	}
+}
+
+// recentDays returns the sums of the last five weeks and of the current day, the oldest first.
+func (l *Ledger) recentDays() []daySums {
+	return append(slices.Clone(l.archive.recent), sumsOf(&l.today))
+}
+
 // PastUsage returns what decisions need to know of the ledger. fairShare is nil if the time-based fair share is off.
 func (l *Ledger) PastUsage(fairShare *v1alpha1.TimeBasedFairShare) *snapshot.PastUsage {
 	month := l.Month()
 	usage := &snapshot.PastUsage{AsOf: l.AsOf, MonthlyCost: month.ToDate, HourlyCost: l.hourly, Forecast: month.Forecast}
+	if l.treeAtUpgrade != nil {
+		usage.DescendantCost = month.OfDescendants
+	}
 	if fairShare != nil {
 		usage.Allocation = allocation(l.Hours(), l.AsOf, fairShare)
 	}

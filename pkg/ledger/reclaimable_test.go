@@ -17,7 +17,7 @@ func TestReclaimable(t *testing.T) {
 		"without a Queue":         {func(*snapshot.Gang) {}, 0, 70 * time.Minute},
 		"the Queue allows longer": {func(*snapshot.Gang) {}, time.Hour, 40 * time.Minute},
 		"Ray has work":            {change: func(g *snapshot.Gang) { g.Ray.Status.HasWork = true }},
-		"the head is silent":      {change: func(g *snapshot.Gang) { g.Ray.Status.Fresh = false }},
+		"the head is silent":      {func(g *snapshot.Gang) { g.Ray.Status.Fresh = false }, 0, 70 * time.Minute},
 		"a driver is connected":   {change: func(g *snapshot.Gang) { g.Ray.Status.Drivers = snapshot.InUse }},
 		"there is no agent":       {change: func(g *snapshot.Gang) { g.Members[0].GPUsUnusedSince = time.Time{} }},
 		"it serves":               {change: func(g *snapshot.Gang) { g.RootOwner.Kind = "RayService" }},
@@ -46,6 +46,9 @@ func TestReclaimable(t *testing.T) {
 			}
 			c.save()
 
+			if isUpperBound := sum(c.stored().Rows(Query{}, ByQueue)).Marks[Unconfirmed] > 0; isUpperBound != (name == "the head is silent") {
+				t.Errorf("got %t for whether the saving is an upper bound", isUpperBound)
+			}
 			want := Amount{4000 * int64(test.want.Seconds()), 4 * dollar * snapshot.Dollars(test.want.Minutes()) / 60}
 			for _, got := range []Amount{sum(c.stored().Rows(Query{}, ByWorkload)).Reclaimable, c.TakeCounts()[Account{"a", "a"}].Reclaimable} {
 				if got.MilliGPUSeconds != want.MilliGPUSeconds || got.Cost < want.Cost || got.Cost > want.Cost+1 {

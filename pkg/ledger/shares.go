@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -28,75 +29,85 @@ type share struct {
 	rate     rate
 	// isReclaimable is true for an idle share that an idle policy could have taken back by now.
 	isReclaimable bool
+	// isEvicted is true if a recent plan has evicted the pod.
+	isEvicted bool
+	marks     Marks
 	// pod is nil for the part that no pod holds.
 	pod *snapshot.Pod
+	// free is what the pod pays in addition for GPUs that no pod holds. Its category is Spare.
+	free rate
+	// use is billing.Part.Use.
+	use int64
 	// gang is the gang that holds or has bought the share. It may be nil.
 	gang *snapshot.Gang
 }
 
-// shares divides a machine. A node with GPUs is charged wholly to its GPUs, and any other node is charged to its CPUs.
+// shares divides a machine.
 func (f *fleet) shares(m *machine) (shares []share) {
-	whole := f.rateOf(m)
-	left := whole
-	if m.node != nil {
-		by, size := snapshot.GPU, whole.MilliGPU
-		if size == 0 {
-			by, size = snapshot.CPU, max(1, m.node.Allocatable.MilliCPU)
-		}
-		free := size
-		for _, p := range m.node.Pods {
-			s, isCharged := f.shareOf(p)
-			if !isCharged {
-				continue
-			}
-			// The pods may request more than there is, for example after a GPU has failed.
-			held := min(free, by.Of(p.RequestOn(m.node)))
-			free -= held
-			s.rate = rate{whole.MilliGPU * held / size, left.Hourly - part(whole.Hourly, free, size)}
-			left = left.sub(s.rate)
-			s.isReclaimable = f.isReclaimable(m, s)
-			if s.rate == (rate{}) {
-				s.owner.workload = snapshot.ObjectRef{} // Workloads that cost nothing need no record.
-			} else {
-				m.lastUser = s.owner.Account
-			}
-			shares = append(shares, s)
-		}
+	bill, note, pods := f.billOf(m), f.notes[m.name], billing.PayingPods(m.node)
+	m.price, m.mayGo = f.priceOf(m), bill.PodsPayAll
+	if note.isAwaited && note.buyer != (owner{}) { // The free part is kept for the buyer, who therefore pays for it.
+		bill.PodsPayAll = false
 	}
-	if left != (rate{}) {
-		s := f.unheldShare(m)
-		s.rate = left
+	parts, rest := bill.Divide(pods)
+	for k, p := range pods {
+		s := f.shareOf(p)
+		s.rate, s.free, s.use = rate(parts[k].Held), rate(parts[k].Free), parts[k].Use
+		paid := s.rate.add(s.free)
+		s.marks = m.price.marks(paid)
+		f.markUse(m, &s)
+		if paid == (rate{}) {
+			s.owner.workload = snapshot.ObjectRef{} // Workloads that cost nothing need no record.
+		} else {
+			m.lastUser = s.owner.Account
+		}
+		shares = append(shares, s)
+	}
+	if rest == (billing.Rate{}) {
+		return shares
+	}
+	for _, s := range f.unheldShares(m, rest) {
+		s.marks = m.price.marks(s.rate)
 		shares = append(shares, s)
 	}
 	return shares
 }
 
-func part(price snapshot.Dollars, numerator, denominator int64) snapshot.Dollars {
-	return price * snapshot.Dollars(numerator) / snapshot.Dollars(denominator)
+// markUse adds to the share of a pod what is known about the use of its GPUs.
+func (f *fleet) markUse(m *machine, s *share) {
+	held := s.rate.MilliGPU
+	if useOf(s.pod, s.gang) == snapshot.UseUnknown && !s.pod.GPUUtilization.Measured {
+		s.marks[Unmeasured] = held
+	}
+	if u := s.pod.GPUUtilization; u.Measured {
+		s.marks[Sampled], s.marks[Utilized] = held, (held*int64(u.Percent)+50)/100
+	}
+	isReclaimable, isUpperBound := f.isReclaimable(m, s)
+	s.isReclaimable = isReclaimable
+	if isReclaimable && isUpperBound {
+		s.marks[Unconfirmed] = held
+	}
 }
 
-// shareOf returns the owner and category of a pod, or false if the pod is not charged.
-func (f *fleet) shareOf(p *snapshot.Pod) (share, bool) {
+// shareOf returns the owner and category of a pod.
+func (f *fleet) shareOf(p *snapshot.Pod) share {
 	s := share{pod: p, gang: f.snapshot.Gang(p.Gang)}
 	switch {
-	case p.BelongsToNode:
-		return s, false
 	case s.gang != nil:
 		s.owner = ownerOfGang(s.gang)
 	case p.Object == nil:
 		s.owner.Namespace = p.Namespace
-	case p.Gang == "" && p.Object.Spec.NodeName == "": // Another scheduler has only nominated the node.
-		return s, false
 	default:
 		s.owner = f.ownerOfPod(p)
 	}
-	switch _, wasEvicted := f.evicted[p.Gang]; {
+	s.isEvicted = f.isEvicted(p)
+	switch {
 	case useOf(p, s.gang) == snapshot.NotInUse:
 		s.category = Idle
-	case isLeaving(p) && (wasEvicted || p.LosesNode) && s.gang != nil && !savesWork(s.gang, p):
+	case isLeaving(p) && (s.isEvicted || p.LosesNode) && s.gang != nil && !savesWork(s.gang, p):
 		s.category = Lost
 	}
-	return s, true
+	return s
 }
 
 // useOf combines all evidence of whether a pod uses what it holds. Its gang may be nil.
@@ -111,8 +122,25 @@ func useOf(p *snapshot.Pod, g *snapshot.Gang) snapshot.Use {
 	return use
 }
 
+// unheldShares divides the part of a machine that no pod pays for.
+func (f *fleet) unheldShares(m *machine, rest billing.Rate) (shares []share) {
+	s := f.unheldShare(m, rest.MilliGPU > 0)
+	s.rate = rate(rest)
+	if s.category != ScaleDown || len(m.users) == 0 || f.snapshot.ChargesOnlyRequests {
+		return []share{s}
+	}
+	weights := make([]int64, len(m.users))
+	for k, u := range m.users {
+		weights[k] = max(1, u.Use)
+	}
+	for k, part := range rest.Split(weights) {
+		shares = append(shares, share{owner: owner{Account: m.users[k].Account}, category: ScaleDown, rate: rate(part)})
+	}
+	return shares
+}
+
 // unheldShare returns the owner and category of the part of a machine that no pod holds.
-func (f *fleet) unheldShare(m *machine) share {
+func (f *fleet) unheldShare(m *machine, hasGPUs bool) share {
 	g, note := f.groupOf(m), f.notes[m.name]
 	if note.buyer != (owner{}) {
 		m.lastUser = note.buyer.Account
@@ -123,12 +151,16 @@ func (f *fleet) unheldShare(m *machine) share {
 		return share{owner: last, category: ScaleDown}
 	case note.isAwaited || m.node == nil:
 		return share{owner: cmp.Or(note.buyer, last), category: Booting, gang: f.snapshot.Gang(note.gang)}
+	case g == nil && m.mayGo && hasGPUs && len(m.users) > 0: // Karpenter terminates the node.
+		return share{category: ScaleDown}
 	case g == nil || slices.ContainsFunc(m.node.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode }):
 		return share{category: Spare}
 	case note.keptFor != "" && m.node.Usable:
 		return share{owner: owner{Account: Account{Queue: note.keptFor}}, category: Spare}
 	case m.node.IdleSince.IsZero(): // An empty node has this time once it has been usable.
 		return share{owner: last, category: Booting}
+	case hasGPUs && !m.mayGo && !f.snapshot.ChargesOnlyRequests:
+		return share{category: Spare}
 	case !m.node.Usable:
 		return share{owner: last, category: ScaleDown}
 	}
@@ -143,35 +175,53 @@ func (f *fleet) unheldShare(m *machine) share {
 const terminationTime = 30 * time.Second
 
 func ownerOfGang(g *snapshot.Gang) owner {
-	return owner{Account{g.Queue, g.Namespace}, cmp.Or(g.RootOwner, g.Ref())}
+	o := owner{Account{g.Queue, g.Namespace}, WorkloadOf(g)}
+	if o.Queue == "" && len(g.Members) > 0 {
+		o.Queue = g.Members[0].LabeledQueue
+	}
+	return o
+}
+
+// WorkloadOf returns the workload that a gang is charged to. Several gangs may have the same one, as the pods of a Job do.
+func WorkloadOf(g *snapshot.Gang) snapshot.ObjectRef {
+	hasOnlyController := g.RootOwner == snapshot.ObjectRef{} && g.Controller != ""
+	if hasOnlyController && len(g.Members) > 0 && g.Members[0].Object != nil {
+		return workloadOfPod(g.Members[0])
+	}
+	return cmp.Or(g.RootOwner, g.Ref())
 }
 
 // jobSetLabel is on each pod of a JobSet.
 const jobSetLabel = "jobset.sigs.k8s.io/jobset-name"
 
-// ownerOfPod returns the owner of a pod that capmgr does not schedule. The snapshot lacks the objects above such a pod, so
-// its top owner is derived from its controller and its labels.
-func (f *fleet) ownerOfPod(p *snapshot.Pod) owner {
-	labels := p.Object.Labels
-	o := owner{Account: Account{Queue: cmp.Or(labels[v1alpha1.QueueLabel], labels[v1alpha1.LegacyQueueLabel]), Namespace: p.Namespace}}
-	controller := metav1.GetControllerOfNoCopy(p.Object)
+// workloadOfPod derives the workload of a pod from its controller and its labels, because the snapshot lacks the objects above it.
+func workloadOfPod(p *snapshot.Pod) (w snapshot.ObjectRef) {
+	labels, controller := p.Object.Labels, metav1.GetControllerOfNoCopy(p.Object)
 	switch hash := labels[appsv1.DefaultDeploymentUniqueLabelKey]; {
 	case controller == nil:
-		o.workload = snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Name: p.Name, UID: p.UID}
-	case f.rayClusters[string(controller.UID)].Namespace == p.Namespace:
-		cluster := f.rayClusters[string(controller.UID)]
-		o.Queue, o.workload = cmp.Or(o.Queue, cluster.Queue), cluster.workload
+		w = snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Name: p.Name, UID: p.UID}
 	case controller.Kind == "ReplicaSet" && hash != "":
-		o.workload = snapshot.ObjectRef{APIVersion: "apps/v1", Kind: "Deployment", Name: strings.TrimSuffix(controller.Name, "-"+hash)}
+		w = snapshot.ObjectRef{APIVersion: "apps/v1", Kind: "Deployment", Name: strings.TrimSuffix(controller.Name, "-"+hash)}
 	case labels[jobSetLabel] != "":
-		o.workload = snapshot.ObjectRef{APIVersion: "jobset.x-k8s.io/v1alpha2", Kind: "JobSet", Name: labels[jobSetLabel]}
+		w = snapshot.ObjectRef{APIVersion: "jobset.x-k8s.io/v1alpha2", Kind: "JobSet", Name: labels[jobSetLabel]}
 	default:
-		o.workload = snapshot.ObjectRef{
+		w = snapshot.ObjectRef{
 			APIVersion: clipped(controller.APIVersion), Kind: clipped(controller.Kind),
-			Name: clipped(controller.Name), UID: clipped(string(controller.UID)),
+			Name: controller.Name, UID: clipped(string(controller.UID)),
 		}
 	}
-	o.workload.Namespace, o.workload.Name = p.Namespace, clipped(o.workload.Name)
+	w.Namespace, w.Name = p.Namespace, clipped(w.Name)
+	return w
+}
+
+// ownerOfPod returns the owner of a pod that capmgr does not schedule.
+func (f *fleet) ownerOfPod(p *snapshot.Pod) owner {
+	labels := p.Object.Labels
+	queue := cmp.Or(p.LabeledQueue, labels[v1alpha1.QueueLabel], labels[v1alpha1.LegacyQueueLabel])
+	o := owner{Account{queue, p.Namespace}, workloadOfPod(p)}
+	if cluster, found := f.rayClusters[o.workload.UID]; found && cluster.Namespace == p.Namespace {
+		o.Queue, o.workload = cmp.Or(o.Queue, cluster.Queue), cluster.workload
+	}
 
 	// A label must not spend the budget of a queue that the namespace may not use.
 	for q := range f.snapshot.Ancestry(o.Queue) {

@@ -78,6 +78,7 @@ type Usage struct {
 	Estimated Amount `json:"estimated,omitzero"`
 	// Reclaimable is how much of the category Idle would have been taken back by an idle policy with the action Reclaim.
 	Reclaimable Amount `json:"reclaimable,omitzero"`
+	Marks       Marks  `json:"marks,omitzero"`
 }
 
 // Total returns the sum of all categories.
@@ -92,13 +93,17 @@ func (u Usage) Total() (total Amount) {
 func (u Usage) Wasted() Amount { return u.Total().Sub(u.Parts[Used]) }
 
 // Add returns u + o.
-func (u Usage) Add(o Usage) Usage { return u.combine(o, Amount.Add) }
+func (u Usage) Add(o Usage) Usage { return u.plus(1, o) }
 
-func (u Usage) combine(o Usage, operator func(Amount, Amount) Amount) Usage {
-	for c := range u.Parts {
-		u.Parts[c] = operator(u.Parts[c], o.Parts[c])
+// plus adds another usage, or subtracts it if the sign is -1.
+func (u Usage) plus(sign int64, o Usage) Usage {
+	sum := func(a, b Amount) Amount {
+		return a.Add(Amount{sign * b.MilliGPUSeconds, snapshot.Dollars(sign) * b.Cost})
 	}
-	u.Estimated, u.Reclaimable = operator(u.Estimated, o.Estimated), operator(u.Reclaimable, o.Reclaimable)
+	for c := range u.Parts {
+		u.Parts[c] = sum(u.Parts[c], o.Parts[c])
+	}
+	u.Estimated, u.Reclaimable, u.Marks = sum(u.Estimated, o.Estimated), sum(u.Reclaimable, o.Reclaimable), u.Marks.plus(sign, o.Marks)
 	return u
 }
 

@@ -67,28 +67,36 @@ type record struct {
 	Booked []dated `json:"booked,omitempty"`
 	// WorkingSince limits how much work an eviction can destroy. It moves on while the workload is idle.
 	WorkingSince time.Time `json:"workingSince,omitzero"`
+
+	// isStopped is true from a restart until the workload gets another pod. Pods that it loses in between belong to the same restart.
+	isStopped bool
+	stoppedAt time.Time
 }
 
-// dated is the usage of one date.
+// dated is the usage of one date, while the workload's queue had the same ancestors.
 type dated struct {
-	Date  time.Time `json:"date"`
-	Usage Usage     `json:"usage"`
+	Date      time.Time `json:"date"`
+	Ancestors Ancestors `json:"ancestors,omitempty"`
+	Usage     Usage     `json:"usage"`
 }
 
-func (r *record) add(at time.Time, u Usage) {
-	date := at.Truncate(Day)
-	k := slices.IndexFunc(r.Booked, func(d dated) bool { return d.Date.Equal(date) })
+func (r *record) add(e entry) {
+	date := e.Start.Truncate(Day)
+	k := slices.IndexFunc(r.Booked, func(d dated) bool { return d.Date.Equal(date) && d.Ancestors == e.Ancestors })
 	if k < 0 {
-		k, r.Booked = len(r.Booked), append(r.Booked, dated{Date: date})
+		k, r.Booked = len(r.Booked), append(r.Booked, dated{Date: date, Ancestors: e.Ancestors})
 	}
-	r.Booked[k].Usage, r.Usage = r.Booked[k].Usage.Add(u), r.Usage.Add(u)
+	r.Booked[k].Usage, r.Usage = r.Booked[k].Usage.Add(e.Usage), r.Usage.Add(e.Usage)
 }
 
 // describe adds what a share tells about the workload.
 func (r *record) describe(s share) {
 	var created time.Time
 	if s.gang != nil {
-		created, r.Priority, r.Restarts = s.gang.Created, s.gang.Priority, max(r.Restarts, s.gang.Restarts)
+		created, r.Priority = s.gang.Created, s.gang.Priority
+		if s.pod != nil && !s.isEvicted { // The gang counts an eviction before the ledger does, which waits for its effect.
+			r.Restarts = max(r.Restarts, s.gang.Restarts)
+		}
 	} else if s.pod != nil && s.pod.Object != nil {
 		created, r.Priority = s.pod.Created, ptr.Deref(s.pod.Object.Spec.Priority, 0)
 	}
@@ -96,6 +104,7 @@ func (r *record) describe(s share) {
 		r.Submitted = wholeSecond(earlier(cmp.Or(r.Submitted, created), created))
 	}
 	if s.pod != nil {
+		r.isStopped = r.isStopped && s.pod.Started.Before(r.stoppedAt)
 		r.MilliGPUsPerPod = max(r.MilliGPUsPerPod, s.rate.MilliGPU)
 	}
 }

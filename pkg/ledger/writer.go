@@ -40,6 +40,7 @@ func Open(ctx context.Context, store Store) (*Ledger, *Writer, error) {
 		case doc == nil:
 		case name == headName:
 			l.Since, l.AsOf, l.rate, l.today = doc.Since, doc.AsOf, doc.Rate, *doc.Days[len(doc.Days)-1]
+			l.treeAtUpgrade, l.users = doc.TreeAtUpgrade, doc.Users
 		default:
 			files[name] = newFile(objects[k].Data, doc.Days)
 			if !w.objects[headName].isValid && doc.AsOf.After(l.AsOf) { // The ledger continues after the last day that has ended.
@@ -149,7 +150,7 @@ func (w *Writer) Save(ctx context.Context, l *Ledger) error {
 			}
 		}
 	}
-	head := document{Since: l.Since, AsOf: l.AsOf, Rate: l.rate, Days: []*day{&l.today}}
+	head := document{Since: l.Since, AsOf: l.AsOf, Rate: l.rate, Days: []*day{&l.today}, TreeAtUpgrade: l.treeAtUpgrade, Users: l.users}
 	if err := w.write(ctx, headName, head.encode(gzip.BestSpeed)); err != nil {
 		return err
 	}

@@ -169,14 +169,14 @@ func TestThirteenMonthsAreKept(t *testing.T) {
 
 func TestLargeDayKeepsItsTotal(t *testing.T) {
 	d, want := &day{Start: start.Truncate(Day)}, Usage{}
-	for k := range 3000 {
+	for k := range 4000 {
 		var name string
 		for len(name) < 200 {
 			name += rand.Text()
 		}
 		u := Usage{Parts: hours{Used: float64(k + 1)}.parts()}
 		r := &record{Workload: Workload{Queue: name, Ref: snapshot.ObjectRef{Namespace: rand.Text(), Name: rand.Text()}}}
-		r.add(start, u)
+		r.add(entry{Start: start, Usage: u})
 		d.Records, d.Entries, want = append(d.Records, r), append(d.Entries, entry{Start: start, Account: r.Account(), Usage: u}), want.Add(u)
 	}
 	data := document{Since: start, AsOf: start, Days: []*day{d}}.encode(gzip.BestSpeed)

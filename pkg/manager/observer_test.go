@@ -8,9 +8,11 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
@@ -131,5 +133,34 @@ func TestObserverReportsTheEndOfAJobThatStillHasPods(t *testing.T) {
 	}
 	if row := report.Rows[0]; row.Name != job.Name || !row.History().Ended.Equal(end) {
 		t.Errorf("got %s with the runs %+v, want %s to have ended at %s", row.Name, row.Runs, job.Name, end)
+	}
+}
+
+func TestObserverRecognizesTheQueuesOfKueue(t *testing.T) {
+	config := &v1alpha1.Config{}
+	v1alpha1.SetDefaults(config)
+	inQueue := func(name string) metav1.ObjectMeta {
+		return metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name), Labels: map[string]string{"kueue.x-k8s.io/queue-name": name}}
+	}
+	rayJob, job := &rayv1.RayJob{ObjectMeta: inQueue("train")}, &batchv1.Job{ObjectMeta: inQueue("sweep")}
+	rayJob.Spec.RayClusterSpec = &rayv1.RayClusterSpec{}
+	cache := idleRayCluster(t, config, *metav1.NewControllerRef(rayJob, rayv1.GroupVersion.WithKind("RayJob")))
+	cache.ReadLabeledQueues()
+	gpu := corev1.ResourceList{v1alpha1.GPUResource: resource.MustParse("1")}
+	cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Status: corev1.NodeStatus{Allocatable: gpu}}, false)
+	pod := &corev1.Pod{Spec: corev1.PodSpec{NodeName: "other", Containers: []corev1.Container{{Resources: corev1.ResourceRequirements{Requests: gpu}}}}}
+	pod.Namespace, pod.UID = "ml", "pod"
+	pod.OwnerReferences = []metav1.OwnerReference{*metav1.NewControllerRef(job, batchv1.SchemeGroupVersion.WithKind("Job"))}
+	cache.Pods().OnAdd(pod, false)
+	cache.Prune(observedSince) // The owners arrive after their pods.
+	cache.RayJobs().OnAdd(rayJob, false)
+	cache.Jobs().OnAdd(job, false)
+	cache.Prune(observedSince)
+
+	accountant := ledger.NewAccountant(&ledger.Ledger{}, nil)
+	accountant.Observe(cache.Snapshot(), nil)
+	accountant.Advance(observedSince.Add(time.Hour))
+	if rows := accountant.Ledger().Rows(ledger.Query{}, ledger.ByQueue); len(rows) != 2 || rows[0].Queue != "sweep" || rows[1].Queue != "train" {
+		t.Errorf("got the rows %+v", rows)
 	}
 }

@@ -31,7 +31,7 @@ func sharedCluster(finish bool) (*ledger.Ledger, overview.Input) {
 			Now: at, Nodes: []*snapshot.Node{n},
 			Queues: []*snapshot.Queue{{Name: "common", Parent: "top"}, {Name: "secret", Parent: "top"}, {Name: "top"}},
 			NodeGroups: []*snapshot.NodeGroup{
-				{Name: "gpu", Price: 8 * dollar, Template: n, Instances: []snapshot.Instance{{ID: "n", Node: "n"}}},
+				{Name: "gpu", Min: 1, Price: 8 * dollar, Template: n, Instances: []snapshot.Instance{{ID: "n", Node: "n"}}},
 			},
 		}
 		add := func(namespace, name, queue string, gpus int64) {
