@@ -31,10 +31,12 @@ func (b Budget) Limit() *ExceededLimit {
 // Budgets has the monthly budgets of one snapshot. A nil value is valid, and has no budgets.
 type Budgets struct {
 	snapshot *snapshot.Snapshot
-	// spent and forecast include each queue's descendants. See withDescendants.
+	// spent and forecast include each queue's descendants. The empty name has the whole cluster.
 	spent, forecast map[string]snapshot.Dollars
 	// ofQueue caches the results of Of.
 	ofQueue map[string][]Budget
+	// replacing has the queues in which a gang lacks pods that it has lost. It is nil until it is needed.
+	replacing map[string]bool
 }
 
 // NewBudgets returns the budgets of a snapshot, or nil if neither the cluster nor any queue has a monthly budget.
@@ -42,23 +44,23 @@ func NewBudgets(s *snapshot.Snapshot) *Budgets {
 	if !s.HasMonthlyBudget() {
 		return nil
 	}
-	b := &Budgets{snapshot: s, spent: withDescendants(s, s.PastUsage.SpentBy(s.Now)), ofQueue: map[string][]Budget{}}
-	if month, _ := snapshot.MonthOf(s.Now); s.PastUsage != nil && !s.PastUsage.AsOf.Before(month) {
-		b.forecast = withDescendants(s, s.PastUsage.Forecast)
+	past := s.PastUsage
+	b := &Budgets{snapshot: s, spent: s.WithDescendants(past.SpentBy(s.Now)), ofQueue: map[string][]Budget{}}
+	if month, _ := snapshot.MonthOf(s.Now); past == nil || past.AsOf.Before(month) {
+		return b
+	}
+	b.forecast = s.WithDescendants(past.Forecast)
+	if past.DescendantCost == nil {
+		return b
+	}
+	// The present tree applies only to what the ledger has not counted yet. The rest stays with the ancestors that it was spent under.
+	byPresentTree := s.WithDescendants(past.MonthlyCost)
+	for _, q := range s.Queues {
+		correction := past.MonthlyCost[q.Name] + past.DescendantCost[q.Name] - byPresentTree[q.Name]
+		b.spent[q.Name] += correction
+		b.forecast[q.Name] += correction
 	}
 	return b
-}
-
-// withDescendants adds the cost of each queue to its ancestors. The empty name gets the cost of the whole cluster.
-func withDescendants(s *snapshot.Snapshot, own map[string]snapshot.Dollars) map[string]snapshot.Dollars {
-	sums := make(map[string]snapshot.Dollars, len(own))
-	for queue, cost := range own {
-		sums[""] += cost
-		for q := range s.Ancestry(queue) {
-			sums[q.Name] += cost
-		}
-	}
-	return sums
 }
 
 // Of returns the budgets that apply to the work in a queue, starting with the queue's own budget and ending with the cluster's. For the
@@ -97,15 +99,23 @@ func (b *Budgets) Spent(queue string) *Budget {
 // Forecast returns how much of a budget will have been spent by the end of the month, according to the ledger.
 func (b *Budgets) Forecast(of Budget) snapshot.Dollars { return max(of.Spent, b.forecast[of.Queue]) }
 
-// HourlyPrice returns what the ledger charges for a whole node, which may not exist yet.
-func HourlyPrice(s *snapshot.Snapshot, n *snapshot.Node) snapshot.Dollars {
-	if g := s.NodeGroup(n.Group); g != nil {
-		return g.Price
+// BlocksPurchases is like Spent, but returns nil while a gang in the queue may have to replace a lost node. The scheduler then refuses
+// the purchases of the queue's other gangs, because only it knows which pods a purchase is for.
+func (b *Budgets) BlocksPurchases(queue string) *Budget {
+	spent := b.Spent(queue)
+	if spent == nil || queue == "" {
+		return spent
 	}
-	return n.Price
-}
-
-// HourlyCharge returns the part of a node's HourlyPrice that the ledger charges for a pod.
-func HourlyCharge(s *snapshot.Snapshot, p *snapshot.Pod, n *snapshot.Node) snapshot.Dollars {
-	return HourlyPrice(s, n) * snapshot.Dollars(shareOf(p.RequestOn(n), n.Allocatable)) / 1000
+	if b.replacing == nil {
+		b.replacing = map[string]bool{}
+		for _, g := range b.snapshot.Gangs {
+			if !g.BelowMinimumSince.IsZero() || b.snapshot.LostPods[g.ReplacedBy()] > 0 {
+				b.replacing[g.Queue] = true
+			}
+		}
+	}
+	if b.replacing[queue] {
+		return nil
+	}
+	return spent
 }

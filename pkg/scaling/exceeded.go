@@ -42,7 +42,7 @@ func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *Ex
 	if len(queues) > 0 {
 		queue = queues[0]
 	}
-	if spent := l.budgets.Spent(queue); spent != nil {
+	if spent := l.budgets.BlocksPurchases(queue); spent != nil {
 		e := spent.Limit()
 		e.Group, e.Count = g, count
 		return e

@@ -1,9 +1,7 @@
 package scheduler
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -17,31 +15,15 @@ import (
 // Monthly budgets decide which work may start, but they never stop running work. This file covers starting work. Package scaling keeps
 // purchases within the budgets.
 
-// commitments tracks the future cost of work with a declared runtime that is running or starts in this decision. That money is not spent
-// yet, but it is no longer available to other work.
+// commitments is what a decision has allowed within the budgets so far.
 type commitments struct {
-	// byQueue has the total for each queue, including its descendants. The total for the cluster is stored under the empty name.
-	byQueue map[string]snapshot.Dollars
-	// byNode has how long each of the pods on a node will run.
-	byNode map[*snapshot.Node][]time.Duration
-	// byItem lets an item that is placed a second time replace its first commitment.
-	byItem map[itemKey]commitment
-}
-
-// commitment is the use of some nodes until the declared end of a gang.
-type commitment struct {
-	pods     []snapshot.PlannedChange
-	duration time.Duration
-}
-
-// charge is what a commitment counts against the budgets. A queue pays for the share of its pods, but the cluster pays for whole nodes.
-type charge struct{ queue, cluster snapshot.Dollars }
-
-func (c charge) against(b scaling.Budget) snapshot.Dollars {
-	if b.Queue == "" {
-		return c.cluster
-	}
-	return c.queue
+	// costs is nil until an item with a declared runtime needs it.
+	costs *scaling.Commitments
+	// placed lets an item that is placed a second time replace its first commitment.
+	placed map[itemKey][]snapshot.PlannedChange
+	// successors has the items that replace lost pods, and replaced counts their pods with the keys of Snapshot.LostPods.
+	successors map[itemKey]bool
+	replaced   map[string]int
 }
 
 type itemKey struct {
@@ -59,11 +41,17 @@ func (d *decision) budgetSpent(g *gang.Info, unit *gang.Unit) *facts.Result {
 	return d.overBudget(facts.OverBudget{Budget: *spent})
 }
 
-// continuesWork reports whether an item is needed to keep work going that has already started. This applies to pods that the minimum has
-// lost, to pods that capmgr has moved, and to the pod that submits a RayJob.
+// continuesWork reports whether an item is needed to keep work going that has already started. This applies to pods that replace lost
+// ones, to pods that capmgr has moved, and to the pod that submits a RayJob.
 func (d *decision) continuesWork(g *gang.Info, unit *gang.Unit) bool {
-	isNeeded := unit == nil || g.Group(unit.Group).NotElastic && gang.Sum(unit.Pods).MilliGPU == 0
-	return len(g.Running) > 0 && isNeeded || d.claimOf(g) == relocated
+	isNeeded := unit == nil || (g.Group(unit.Group).NotElastic && gang.Sum(unit.Pods).MilliGPU == 0)
+	return (len(g.Running) > 0 && isNeeded) || d.replacesLostPods(g, unit) || d.claimOf(g) == relocated
+}
+
+// replacesLostPods reports whether an item takes the place of pods that its workload has lost with their nodes.
+func (d *decision) replacesLostPods(g *gang.Info, unit *gang.Unit) bool {
+	lost := d.snapshot.LostPods[g.ReplacedBy()]
+	return lost > 0 && (d.committed().successors[itemKey{g, unit}] || d.committed().replaced[g.ReplacedBy()] < lost)
 }
 
 func (d *decision) overBudget(over facts.OverBudget) *facts.Result {
@@ -73,31 +61,88 @@ func (d *decision) overBudget(over facts.OverBudget) *facts.Result {
 	return &facts.Result{Reason: plan.BudgetExceeded, OverBudget: &over}
 }
 
-// commitCost sets aside what an item that has been placed will cost until its declared end. If a budget does not cover
-// that, it returns why the item has to wait, and the caller has to roll back the journal.
+// commitCost checks an item that has been placed against its budgets, and sets aside what it will cost until its declared end. If a
+// budget does not allow that, it returns why the item has to wait, and the caller has to roll back the journal.
 func (d *decision) commitCost(item *queue.Item, found *facts.Result) *facts.Result {
 	g := item.Gang
-	if r := d.budgetSpent(g, item.Unit); r != nil || g.ExpectedRuntime == 0 || len(d.budgets.Of(g.Queue)) == 0 {
-		return r
+	if len(d.budgets.Of(g.Queue)) == 0 {
+		return nil
 	}
-	next := commitment{found.Placed, d.declaredRest(g)}
+	if spent := d.budgets.Spent(g.Queue); spent != nil && !d.continuesWork(g, item.Unit) {
+		if !g.NonPreemptible || found.Purchase != nil || d.makesOthersBuy(g, found) {
+			return d.overBudget(facts.OverBudget{Budget: *spent})
+		}
+	}
+	d.countSuccessors(item)
+	if g.ExpectedRuntime == 0 {
+		return nil
+	}
+	return d.setAside(item, found)
+}
+
+// makesOthersBuy reports whether a result evicts unfinished work of another queue from billed nodes. That queue would buy other nodes.
+func (d *decision) makesOthersBuy(g *gang.Info, found *facts.Result) bool {
+	isOnBilledNode := func(p *snapshot.Pod) bool {
+		n := d.snapshot.Node(p.Node)
+		return n != nil && (n.Group != "" || n.Price > 0)
+	}
+	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
+		if v.Gang.Queue != g.Queue && v.Gang.End == nil && slices.ContainsFunc(v.Pods, isOnBilledNode) {
+			return true
+		}
+	}
+	return false
+}
+
+// countSuccessors keeps a workload from starting more pods than it has lost.
+func (d *decision) countSuccessors(item *queue.Item) {
+	c, key, workload := d.committed(), itemKey{item.Gang, item.Unit}, item.Gang.ReplacedBy()
+	if c.successors[key] || !d.replacesLostPods(item.Gang, item.Unit) {
+		return
+	}
+	before := c.replaced[workload]
+	c.successors[key], c.replaced[workload] = true, before+len(item.Pods)
+	d.journal.Record(func() { c.successors[key], c.replaced[workload] = false, before })
+}
+
+// setAside is the part of commitCost for an item with a declared runtime.
+func (d *decision) setAside(item *queue.Item, found *facts.Result) *facts.Result {
+	g, c, key := item.Gang, d.committed(), itemKey{item.Gang, item.Unit}
+	if c.costs == nil {
+		c.costs = scaling.NewCommitments(d.snapshot, d.journal)
+	}
+	budgets := d.budgets.Of(g.Queue)
+	totals := func() (amounts []snapshot.Dollars) {
+		for _, b := range budgets {
+			amounts = append(amounts, c.costs.Of(b))
+		}
+		return amounts
+	}
+	for _, v := range found.Victims {
+		for _, p := range v.Pods {
+			if n := d.snapshot.Node(p.Node); n != nil {
+				c.costs.Remove(p, n)
+			}
+		}
+	}
+	before, previous := totals(), c.placed[key]
+	for _, p := range previous {
+		c.costs.Remove(p.Pod, p.Node)
+	}
+	others, rest := totals(), scaling.DeclaredRest(g.Gang, d.now)
 	if found.Reason == plan.WaitingForNodes { // Nodes are billed while they boot.
-		next.duration += max(0, found.ETA.Sub(d.now))
+		rest += max(0, found.ETA.Sub(d.now))
 	}
-	committed, key := d.committed(), itemKey{g, item.Unit}
-	replace := func(with commitment) (freed, added charge) {
-		freed, added = d.removeCommitment(g, committed.byItem[key]), d.addCommitment(g, with)
-		committed.byItem[key] = with
-		return freed, added
+	for _, p := range found.Placed {
+		c.costs.Add(p.Pod, p.Node, g.Queue, rest)
 	}
-	previous := committed.byItem[key]
-	freed, added := replace(next)
-	d.journal.Record(func() { replace(previous) })
-	for _, b := range d.budgets.Of(g.Queue) {
-		cost := added.against(b)
-		others := committed.byQueue[b.Queue] - cost
-		if cost > max(freed.against(b), b.Allowed-b.Spent-others) && !d.isUnderWay(item, found) {
-			return d.overBudget(facts.OverBudget{Budget: b, Cost: cost, Committed: others})
+	c.placed[key] = found.Placed
+	d.journal.Record(func() { c.placed[key] = previous })
+
+	const roundingError = 1000 // Dividing a node among more pods can change their total by some millionths of a dollar.
+	for k, b := range budgets {
+		if total := c.costs.Of(b); total > max(before[k]+roundingError, b.Allowed-b.Spent) && !d.isUnderWay(item, found) {
+			return d.overBudget(facts.OverBudget{Budget: b, Cost: total - others[k], Committed: others[k]})
 		}
 	}
 	return nil
@@ -116,86 +161,13 @@ func (d *decision) isUnderWay(item *queue.Item, found *facts.Result) bool {
 	}))
 }
 
-// declaredRest returns how much longer a gang will run according to its declared runtime.
-func (d *decision) declaredRest(g *gang.Info) time.Duration {
-	if g.ExpectedEnd.IsZero() {
-		return g.ExpectedRuntime
-	}
-	return max(0, g.ExpectedEnd.Sub(d.now))
-}
-
-// committed returns the commitments. It adds up the running gangs on first use, because few decisions need them.
 func (d *decision) committed() *commitments {
-	if d.commitments != nil {
-		return d.commitments
-	}
-	d.commitments = &commitments{
-		byQueue: map[string]snapshot.Dollars{},
-		byNode:  map[*snapshot.Node][]time.Duration{},
-		byItem:  map[itemKey]commitment{},
-	}
-	for _, g := range d.ordered {
-		if g.ExpectedRuntime == 0 || g.End != nil {
-			continue
+	if d.commitments == nil {
+		d.commitments = &commitments{
+			placed: map[itemKey][]snapshot.PlannedChange{}, successors: map[itemKey]bool{}, replaced: map[string]int{},
 		}
-		running := commitment{duration: d.declaredRest(g)}
-		for _, p := range g.Running {
-			if n := d.snapshot.Node(p.Node); n != nil {
-				running.pods = append(running.pods, snapshot.PlannedChange{Pod: p, Node: n})
-			}
-		}
-		d.addCommitment(g, running)
 	}
 	return d.commitments
-}
-
-// addCommitment sets aside what a commitment adds to the others, and returns that amount.
-func (d *decision) addCommitment(g *gang.Info, c commitment) charge {
-	var added charge
-	for _, p := range c.pods {
-		n := d.commitmentKey(p.Node)
-		added.queue += scaling.HourlyCharge(d.snapshot, p.Pod, n).For(c.duration)
-		added.cluster += d.extraCostOf(n, c.duration)
-		d.commitments.byNode[n] = append(d.commitments.byNode[n], c.duration)
-	}
-	d.setAside(g, added)
-	return added
-}
-
-// removeCommitment is the inverse of addCommitment.
-func (d *decision) removeCommitment(g *gang.Info, c commitment) charge {
-	var freed charge
-	for _, p := range c.pods {
-		n := d.commitmentKey(p.Node)
-		k := slices.Index(d.commitments.byNode[n], c.duration)
-		d.commitments.byNode[n] = slices.Delete(d.commitments.byNode[n], k, k+1)
-		freed.queue += scaling.HourlyCharge(d.snapshot, p.Pod, n).For(c.duration)
-		freed.cluster += d.extraCostOf(n, c.duration)
-	}
-	d.setAside(g, charge{-freed.queue, -freed.cluster})
-	return freed
-}
-
-// commitmentKey returns the same pointer for all copies of a node. A node that does not exist yet has no copies.
-func (d *decision) commitmentKey(n *snapshot.Node) *snapshot.Node {
-	return cmp.Or(d.snapshot.Node(n.Name), n)
-}
-
-// extraCostOf returns what it costs to keep a node for some time, beyond the time for which the commitments keep it anyway.
-func (d *decision) extraCostOf(n *snapshot.Node, duration time.Duration) snapshot.Dollars {
-	var kept time.Duration
-	for _, other := range d.commitments.byNode[n] {
-		kept = max(kept, other)
-	}
-	price := scaling.HourlyPrice(d.snapshot, n)
-	return price.For(max(duration, kept)) - price.For(kept)
-}
-
-func (d *decision) setAside(g *gang.Info, amount charge) {
-	d.commitments.byQueue[""] += amount.cluster
-	for _, name := range d.queues.Path(g.Queue) {
-		d.commitments.byQueue[name] += amount.queue
-	}
 }
 
 // reportBudgets adds the budgets of the cluster and of the queues to the plan.

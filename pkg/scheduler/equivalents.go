@@ -50,7 +50,7 @@ func (d *decision) podSetOf(item *queue.Item) (key podSet) {
 // popEquivalent removes and returns the waiting gangs that would fail for the same reason as an item.
 func (d *decision) popEquivalent(item *queue.Item) []*queue.Item {
 	return d.queues.PopEquivalent(item, func(i *queue.Item) bool {
-		return d.nodes.IsAvoided(i.Pods...) || d.autoscalerTimeout(i) != nil
+		return d.nodes.IsAvoided(i.Pods...) || d.autoscalerTimeout(i) != nil || d.replacesLostPods(i.Gang, nil)
 	})
 }
 

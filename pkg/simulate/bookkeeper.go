@@ -68,6 +68,12 @@ func (b *bookkeeper) pastUsage(now time.Time) *snapshot.PastUsage {
 		for queue, cost := range b.inherited.MonthlyCost {
 			usage.MonthlyCost[queue] += cost
 		}
+		for queue, cost := range b.inherited.DescendantCost {
+			usage.DescendantCost[queue] += cost
+		}
+		if b.inherited.DescendantCost == nil {
+			usage.DescendantCost = nil
+		}
 		usage.Forecast = b.inherited.Forecast
 	}
 	// The inherited shares are kept as they are. The hours behind them are unknown, and a simulation is short compared with their window.

@@ -15,6 +15,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -292,25 +293,17 @@ func (t *observed) finish() {
 	t.out.RunsNow = t.out.Start.Equal(t.began)
 	s := t.forecast.World.Snapshot()
 	var total snapshot.Dollars
-	isDeclared := true
+	isDeclared, tariff, commitments := true, billing.NewTariff(s), scaling.NewCommitments(s, nil)
 	for id := range t.gangs {
-		t.out.HourlyCost += v1alpha1.Dollars(s.GangCost(id))
 		if g := s.Gang(id); g != nil {
-			total, isDeclared = total+declaredCost(s, g), isDeclared && g.ExpectedRuntime > 0
+			for _, p := range g.Members {
+				t.out.HourlyCost += v1alpha1.Dollars(tariff.HourlyCharge(p))
+			}
+			total, isDeclared = total+commitments.CostOf(g), isDeclared && g.ExpectedRuntime > 0
 		}
 	}
 	if isDeclared {
 		const cent = v1alpha1.Dollar / 100
 		t.out.TotalCost = (v1alpha1.Dollars(total) + cent/2) / cent * cent
 	}
-}
-
-// declaredCost returns what the pods of a gang count against a monthly budget in its declared runtime.
-func declaredCost(s *snapshot.Snapshot, g *snapshot.Gang) (total snapshot.Dollars) {
-	for _, p := range g.Members {
-		if n := s.Node(p.Node); n != nil {
-			total += scaling.HourlyCharge(s, p, n).For(g.ExpectedRuntime)
-		}
-	}
-	return total
 }

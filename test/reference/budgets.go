@@ -49,9 +49,16 @@ func (c *cluster) left(queue string) (dollars float64, hasBudget bool) {
 	var left []float64
 	for _, b := range c.budgetsOf(queue) {
 		micros := b.allowed.Micros()
-		for payer, cost := range c.world.Decided().PastUsage.SpentBy(c.world.Now) {
-			if b.queue == nil || slices.Contains(c.path(payer), b.queue) {
+		past := c.world.Decided().PastUsage
+		if past != nil && b.queue != nil {
+			micros -= int64(past.DescendantCost[b.queue.Name])
+		}
+		for payer, cost := range past.SpentBy(c.world.Now) {
+			switch {
+			case b.queue == nil || b.queue.Name == payer:
 				micros -= int64(cost)
+			case slices.Contains(c.path(payer), b.queue): // The rest is in DescendantCost.
+				micros -= int64(cost - past.MonthlyCost[payer])
 			}
 		}
 		left = append(left, float64(micros)/1e6)
@@ -86,7 +93,7 @@ func (c *cluster) asBuyer(g *gang) *gang {
 // plan has bought nodes or evicted other pods for a gang.
 func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 	for _, step := range d.plan.Steps {
-		if request, buys := step.(plan.CreateCapacityRequest); buys && d.isSpent(request.Queue) {
+		if request, buys := step.(plan.CreateCapacityRequest); buys && d.isSpent(request.Queue) && !d.mayReplace(d.gang(request.Gang)) {
 			d.violated(WithinBudget, "nodes are bought although the budget is spent", "%s", request)
 		}
 	}
@@ -94,7 +101,7 @@ func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 		pods := slices.DeleteFunc(slices.Clone(d.bound), func(a assignment) bool { return a.pod.role.gang != g || a.node == nil })
 		left, hasBudget := d.left(g.queue)
 		switch {
-		case len(pods) == 0 || !hasBudget || d.wasMoved(g):
+		case len(pods) == 0 || !hasBudget || d.wasMoved(g) || d.mayReplace(g):
 		case g.preemptible && left <= 0 && (len(g.running()) == 0 || len(g.missing()) == 0):
 			d.violated(WithinBudget, "preemptible work starts although the budget is spent", "%s: %s", g, pods)
 		case len(g.running()) == 0 && !isUnderWay(g) && costOf(pods, g.runtime) > max(0, left)+0.01:
@@ -102,6 +109,18 @@ func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 				"%s costs $%.2f, and $%.2f is left", g, costOf(pods, g.runtime), left)
 		}
 	}
+}
+
+// mayReplace reports whether a gang, which may be nil, runs below its minimum or has lost pods with their nodes.
+func (d *decision) mayReplace(g *gang) bool {
+	if g == nil {
+		return false
+	}
+	s := d.world.Decided()
+	hasLostPods := slices.ContainsFunc(s.Gangs, func(other *snapshot.Gang) bool {
+		return s.LostPods[other.ReplacedBy()] > 0 && d.gang(other.Ref()) == g
+	})
+	return hasLostPods || (len(g.running()) > 0 && len(g.missing()) > 0)
 }
 
 // wasMoved reports whether pods of a gang were evicted because they fit elsewhere, and have not started there yet.
