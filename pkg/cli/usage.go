@@ -19,7 +19,7 @@ import (
 func NewUsageCommand() *cobra.Command {
 	var at managerFlags
 	var request usage.Request
-	var by, output string
+	var by, month, output string
 	cmd := &cobra.Command{
 		Use:   "usage",
 		Short: "Show what queues, namespaces or workloads have cost, and how much of that was wasted",
@@ -27,12 +27,21 @@ func NewUsageCommand() *cobra.Command {
 -o trace, it exports the workloads as a trace for capmgr simulate. See docs/admin/spending.md.`,
 		Example: `  capmgr usage
   capmgr usage --since 7d --by workload --sort-by wasted
-  capmgr usage --since 2026-11-01 --until 2026-12-01 --by namespace -o csv
+  capmgr usage --month 2026-11 --by department -o csv
+  capmgr usage --queue research --daily
   capmgr usage -o trace >month.csv`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			request.By = ledger.Grouping(by)
+			if cmd.Flags().Changed("month") {
+				if err := request.SetMonth(month); err != nil {
+					return err
+				}
+			}
 			if output == "trace" {
+				if request.Daily {
+					return errors.New("a trace lists each workload once: remove --daily")
+				}
 				if cmd.Flags().Changed("by") && request.By != ledger.ByWorkload {
 					return errors.New("a trace lists workloads: remove --by")
 				}
@@ -46,16 +55,31 @@ func NewUsageCommand() *cobra.Command {
 			if err := leader.ask(cmd.Context(), http.MethodGet, request.URL(), nil, &answer); err != nil {
 				return err
 			}
+			if isIgnored(request, answer) {
+				return errors.New("the capmgr in this cluster is too old for --queue and --daily: upgrade it, or remove these flags")
+			}
 			return printUsage(cmd, answer, output)
 		},
 	}
 	at.add(cmd.Flags())
 	cmd.Flags().StringVar(&request.Since, "since", "30d", "first day: a duration before now such as 7d, or a date such as 2026-11-01")
 	cmd.Flags().StringVar(&request.Until, "until", "", "end of the period, written like --since; a date is not included (default: now)")
-	cmd.Flags().Var(NewChoice(&by, string(ledger.ByQueue), string(ledger.ByNamespace), string(ledger.ByWorkload)), "by", "what the rows are")
+	cmd.Flags().Var(NewChoice(&by, string(ledger.ByQueue), string(ledger.ByNamespace), string(ledger.ByWorkload), string(usage.ByDepartment)),
+		"by", "what the rows are; a department is a top-level queue with its descendants")
+	cmd.Flags().StringVar(&month, "month", "", "report a calendar month, such as 2026-10")
+	cmd.MarkFlagsMutuallyExclusive("month", "since")
+	cmd.MarkFlagsMutuallyExclusive("month", "until")
+	cmd.Flags().StringVar(&request.Queue, "queue", "", "report only this queue and its descendants")
+	cmd.Flags().BoolVar(&request.Daily, "daily", false, "print separate rows for each day")
 	cmd.Flags().Var(NewChoice(&request.SortBy, usage.SortByCost, usage.SortByWasted), "sort-by", "the amount that orders the rows, highest first")
 	AddOutputFlag(cmd, &output, "", "csv", "json", "trace")
 	return cmd
+}
+
+// isIgnored reports whether a manager has answered without applying the whole request, as earlier releases do.
+func isIgnored(request usage.Request, answer json.RawMessage) bool {
+	var report usage.Report
+	return json.Unmarshal(answer, &report) == nil && (report.Queue != request.Queue || report.Daily != request.Daily)
 }
 
 // printUsage prints the manager's report. With CSV and trace output, the notes go to standard error, so that a person still

@@ -82,3 +82,29 @@ func TestUsageOutput(t *testing.T) {
 		}
 	}
 }
+
+func TestUnknownUsageIsNotZero(t *testing.T) {
+	const hour = 3_600_000
+	u := ledger.Usage{Marks: ledger.Marks{ledger.Marked: hour, ledger.Unpriced: hour, ledger.Unmeasured: hour}}
+	u.Parts[ledger.Used].MilliGPUSeconds = hour
+	report := &usage.Report{By: ledger.ByQueue, Total: usage.AmountsOf(u), Rows: []usage.Row{{Queue: "q", Amounts: usage.AmountsOf(u)}}}
+	var table, sheet strings.Builder
+	printUsageTable(&table, report)
+	if strings.Contains(table.String(), "$") {
+		t.Errorf("the table has a cost:\n%s", &table)
+	}
+	if err := writeUsageCSV(&sheet, report); err != nil {
+		t.Fatal(err)
+	}
+	header, row, _ := strings.Cut(sheet.String(), "\n")
+	if strings.Split(header, ",")[23] != "ledger_damaged" || !strings.HasSuffix(row, ",false,,1.0000,0.0000,1.0000,0.0000,,,false,,,\n") {
+		t.Errorf("got the CSV\n%s", &sheet)
+	}
+}
+
+func TestUsageNoticesAnOlderManager(t *testing.T) {
+	answer := json.RawMessage(`{"by": "queue"}`)
+	if isIgnored(usage.Request{}, answer) || !isIgnored(usage.Request{Queue: "q"}, answer) || !isIgnored(usage.Request{Daily: true}, answer) {
+		t.Error("only the flags that the manager does not know must be refused")
+	}
+}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"encoding/csv"
 	"fmt"
 	"io"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // csvColumn is a column of a report.
@@ -20,13 +22,19 @@ type csvColumn struct {
 // writeUsageCSV writes a report for a spreadsheet. It has no row of totals, because a sum over a column would count that row too.
 func writeUsageCSV(out io.Writer, r *usage.Report) error {
 	columns := []csvColumn{
-		{"from", func(*usage.Row) string { return csvTime(r.From) }},
-		{"to", func(*usage.Row) string { return csvTime(r.To) }},
+		{"from", func(row *usage.Row) string {
+			from, _ := r.PeriodOf(row)
+			return csvTime(from)
+		}},
+		{"to", func(row *usage.Row) string {
+			_, to := r.PeriodOf(row)
+			return csvTime(to)
+		}},
 	}
 	if r.By != ledger.ByNamespace {
 		columns = append(columns, csvColumn{"queue", func(row *usage.Row) string { return csvText(row.Queue) }})
 	}
-	if r.By != ledger.ByQueue {
+	if r.By == ledger.ByNamespace || r.By == ledger.ByWorkload {
 		columns = append(columns, csvColumn{"namespace", func(row *usage.Row) string { return csvText(row.Namespace) }})
 	}
 	if r.By == ledger.ByWorkload {
@@ -40,6 +48,8 @@ func writeUsageCSV(out io.Writer, r *usage.Report) error {
 	columns = append(columns, amountColumns("estimated_", func(row *usage.Row) usage.Amount { return row.Estimated })...)
 	columns = append(columns, amountColumns("reclaimable_", func(row *usage.Row) usage.Amount { return row.Reclaimable })...)
 	columns = append(columns, csvColumn{"ledger_damaged", func(*usage.Row) string { return fmt.Sprint(len(r.Damaged) > 0) }})
+	columns = append(columns, csvColumn{"expired_before", func(*usage.Row) string { return csvTime(r.ExpiredBefore) }})
+	columns = append(columns, markColumns()...)
 
 	lines := make([][]string, 1+len(r.Rows))
 	for _, c := range columns {
@@ -71,10 +81,43 @@ func workloadColumns() []csvColumn {
 	}
 }
 
+// markColumns returns the columns for what is uncertain, measured and saved. A cell is empty if its value is unknown.
+func markColumns() []csvColumn {
+	uncertain := func(row *usage.Row) *usage.Uncertain { return row.Uncertain }
+	utilization := func(row *usage.Row) *usage.Utilization { return row.Utilization }
+	spot := func(row *usage.Row) *usage.Spot { return row.Spot }
+	saved := func(row *usage.Row) *snapshot.Dollars { return cmp.Or(row.Spot, &usage.Spot{}).Saved }
+	return []csvColumn{
+		optionalColumn("no_price_gpu_hours", uncertain, func(u usage.Uncertain) string { return csvHours(u.NoPrice) }),
+		optionalColumn("assumed_price_gpu_hours", uncertain, func(u usage.Uncertain) string { return csvHours(u.AssumedPrice) }),
+		optionalColumn("unmeasured_gpu_hours", uncertain, func(u usage.Uncertain) string { return csvHours(u.Unmeasured) }),
+		optionalColumn("unclassified_gpu_hours", uncertain, func(u usage.Uncertain) string { return csvHours(u.Unclassified) }),
+		optionalColumn("utilization_percent", utilization, func(u usage.Utilization) string { return fmt.Sprintf("%.1f", u.Percent) }),
+		optionalColumn("utilization_gpu_hours", utilization, func(u usage.Utilization) string { return csvHours(u.GPUHours) }),
+		{"reclaimable_is_upper_bound", func(row *usage.Row) string { return fmt.Sprint(row.ReclaimableIsUpperBound) }},
+		optionalColumn("spot_gpu_hours", spot, func(s usage.Spot) string { return csvHours(s.GPUHours) }),
+		optionalColumn("spot_saved_dollars", saved, csvDollars),
+		optionalColumn("spot_destroyed_dollars", spot, func(s usage.Spot) string { return csvDollars(s.Destroyed) }),
+	}
+}
+
+func optionalColumn[T any](name string, valueOf func(*usage.Row) *T, format func(T) string) csvColumn {
+	return csvColumn{name, func(row *usage.Row) string {
+		if value := valueOf(row); value != nil {
+			return format(*value)
+		}
+		return ""
+	}}
+}
+
+func csvHours(hours float64) string { return fmt.Sprintf("%.4f", hours) }
+
+func csvDollars(d snapshot.Dollars) string { return fmt.Sprintf("%.6f", float64(d)/1e6) }
+
 func amountColumns(prefix string, amount func(*usage.Row) usage.Amount) []csvColumn {
 	return []csvColumn{
-		{prefix + "gpu_hours", func(row *usage.Row) string { return fmt.Sprintf("%.4f", amount(row).GPUHours) }},
-		{prefix + "dollars", func(row *usage.Row) string { return fmt.Sprintf("%.6f", float64(amount(row).Cost)/1e6) }},
+		{prefix + "gpu_hours", func(row *usage.Row) string { return csvHours(amount(row).GPUHours) }},
+		{prefix + "dollars", func(row *usage.Row) string { return csvDollars(amount(row).Cost) }},
 	}
 }
 

@@ -27,12 +27,12 @@ type Month struct {
 	Wasters []ledger.Row
 	Caveats
 
-	byQueue []ledger.Row
+	byPlace []ledger.Row
 }
 
 // Notes returns the sentences that go with the month, given how much of its total is an estimate.
 func (m *Month) Notes(estimated snapshot.Dollars) []string {
-	return m.notes(estimated, amountOf(m.Total.Reclaimable))
+	return m.notes(estimated, AmountsOf(m.Total.Usage))
 }
 
 // Spending compares the cost of a month with its budget.
@@ -74,6 +74,7 @@ func (r *Reporter) Month(l *ledger.Ledger, in overview.Input, v overview.Viewer)
 	m := *d.monthViews[key]
 	m.Caveats = caveatsOf(l, v)
 	m.addTeams(s, in, d.month)
+	m.byPlace = nil // It has ancestors that the viewer may not see.
 	return &m
 }
 
@@ -87,7 +88,7 @@ func (s scope) key(accounts []ledger.Account) string {
 }
 
 func (d *decoded) monthFor(s scope) *Month {
-	m := &Month{Start: d.month.Start, End: d.month.End, Step: ledger.Day, byQueue: s.group(d.monthRows, ledger.ByQueue)}
+	m := &Month{Start: d.month.Start, End: d.month.End, Step: ledger.Day, byPlace: s.group(d.monthRows, byPlace)}
 	if d.AsOf.Sub(latest(m.Start, d.Since)) <= hourlyUpTo {
 		m.Step = time.Hour
 	}
@@ -104,28 +105,31 @@ func (d *decoded) monthFor(s scope) *Month {
 // addTeams sets Teams and Total.
 func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
 	isTree := s.Nodes && s.Queues
-	teams := map[string]Spending{}
-	add := func(queue string, u ledger.Usage, forecast snapshot.Dollars) {
+	teams, parents := map[string]Spending{}, map[string]string{}
+	if isTree {
+		parents = parentsOf(m.byPlace, in.Snapshot)
+	}
+	add := func(path []string, u ledger.Usage, forecast snapshot.Dollars) {
 		m.Total.Usage, m.Total.Forecast = m.Total.Add(u), m.Total.Forecast+forecast
-		names := []string{queue}
-		if isTree && in.Snapshot.Queue(queue) != nil {
-			names = in.Snapshot.Path(queue)
-		}
-		for _, name := range names {
+		for _, name := range path {
 			teams[name] = Spending{Usage: teams[name].Add(u), Forecast: teams[name].Forecast + forecast}
 		}
 	}
-	for _, row := range m.byQueue {
-		add(row.Queue, row.Usage, row.Usage.Total().Cost)
+	for _, row := range m.byPlace {
+		path := []string{row.Queue}
+		if isTree {
+			path = append(row.Ancestors.Names(), row.Queue)
+		}
+		add(path, row.Usage, row.Usage.Total().Cost)
 	}
 	for queue, forecast := range month.Forecast {
 		if s.seesWhole(queue) {
-			add(s.masked(ledger.Account{Queue: queue}).Queue, ledger.Usage{}, forecast-month.ToDate[queue])
+			add(pathOf(s.masked(ledger.Account{Queue: queue}).Queue, parents), ledger.Usage{}, forecast-month.ToDate[queue])
 		}
 	}
 	for _, q := range in.Plan.Queues {
 		if q.Budget != nil && (isTree || s.ownQueues[q.Name]) {
-			add(q.Name, ledger.Usage{}, 0) // A queue with a budget is listed even if it has spent nothing.
+			add(pathOf(q.Name, parents), ledger.Usage{}, 0) // A queue with a budget is listed even if it has spent nothing.
 		}
 	}
 	if s.Nodes {
@@ -133,7 +137,7 @@ func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
 	}
 
 	open := s.OwnQueues(in)
-	paths := pathsOf(teams, in.Snapshot, isTree)
+	paths := pathsOf(teams, parents)
 	for _, name := range slices.SortedFunc(maps.Keys(teams), func(a, b string) int {
 		return slices.CompareFunc(paths[a], paths[b], func(a, b string) int {
 			return cmp.Or(teams[b].Total().Compare(teams[a].Total()), cmp.Compare(a, b))
@@ -148,15 +152,35 @@ func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
 	}
 }
 
-// pathsOf returns for each team the names from the top of the tree down to its own.
-func pathsOf(teams map[string]Spending, s *snapshot.Snapshot, isTree bool) map[string][]string {
+// parentsOf returns the parent of each queue. A deleted queue stays where it has spent most.
+func parentsOf(byPlace []ledger.Row, s *snapshot.Snapshot) map[string]string {
+	parents := map[string]string{}
+	for _, row := range slices.Backward(byPlace) {
+		parent := ""
+		for _, name := range append(row.Ancestors.Names(), row.Queue) {
+			parents[name], parent = parent, name
+		}
+	}
+	for _, q := range s.Queues {
+		parents[q.Name] = q.Parent
+	}
+	return parents
+}
+
+// pathOf returns the names from the top of the tree down to a queue. It ends even if the parents form a cycle.
+func pathOf(queue string, parents map[string]string) []string {
+	path := []string{queue}
+	for above := parents[queue]; above != "" && !slices.Contains(path, above); above = parents[above] {
+		path = append(path, above)
+	}
+	slices.Reverse(path)
+	return path
+}
+
+func pathsOf(teams map[string]Spending, parents map[string]string) map[string][]string {
 	paths := map[string][]string{}
 	for name := range teams {
-		paths[name] = []string{name}
-		if isTree && s.Queue(name) != nil {
-			paths[name] = slices.Clone(s.Path(name))
-			slices.Reverse(paths[name])
-		}
+		paths[name] = pathOf(name, parents)
 	}
 	return paths
 }

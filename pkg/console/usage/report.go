@@ -2,9 +2,7 @@ package usage
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
@@ -18,10 +16,13 @@ type Report struct {
 	From time.Time       `json:"from"`
 	To   time.Time       `json:"to"`
 	By   ledger.Grouping `json:"by"`
-	// Rows are sorted by the amount that the request asks for, the highest first.
+	// Rows are sorted by the amount that the request asks for, the highest first. Daily rows are sorted by date before that.
 	Rows  []Row   `json:"rows"`
 	Total Amounts `json:"total"`
 	Caveats
+	// Queue and Daily are those of the request.
+	Queue string `json:"queue,omitempty"`
+	Daily bool   `json:"daily,omitempty"`
 }
 
 // Caveats say why the amounts may be incomplete.
@@ -32,9 +33,13 @@ type Caveats struct {
 	Partial bool `json:"partial,omitempty"`
 	// Damaged names the objects of the ledger that cannot be read.
 	Damaged []string `json:"damaged,omitempty"`
+	// ExpiredBefore is set if a part of the requested period has expired.
+	ExpiredBefore time.Time `json:"expiredBefore,omitzero"`
+	// WorkloadsExpiredBefore is set if a report by workload has only the totals for a part of its period.
+	WorkloadsExpiredBefore time.Time `json:"workloadsExpiredBefore,omitzero"`
 }
 
-// Row is the usage of a queue, a namespace or a workload. An empty name means that the cost has no such owner.
+// Row is the usage of a queue, a namespace or a workload. An empty name means that the cost has no such owner. A department is a queue.
 type Row struct {
 	Queue     string `json:"queue,omitempty"`
 	Namespace string `json:"namespace,omitempty"`
@@ -43,25 +48,8 @@ type Row struct {
 	Amounts
 	// Runs has one entry for most workloads. A Deployment gets another one each time that it is scaled up from zero.
 	Runs []Run `json:"runs,omitempty"`
-}
-
-// Amounts is a total and its parts.
-type Amounts struct {
-	Amount
-	// Categories add up to the total. The keys are the names of ledger.Category.
-	Categories map[string]Amount `json:"categories"`
-	// Wasted is the sum of all categories except used.
-	Wasted Amount `json:"wasted"`
-	// Estimated is how much of the total was filled in for times in which no manager ran.
-	Estimated Amount `json:"estimated,omitzero"`
-	// Reclaimable is how much of the category idle would have been saved by the idle policy Reclaim.
-	Reclaimable Amount `json:"reclaimable,omitzero"`
-}
-
-// Amount is GPU time and what it has cost.
-type Amount struct {
-	GPUHours float64          `json:"gpuHours"`
-	Cost     snapshot.Dollars `json:"microDollars"`
+	// Date is the start of the day in a daily report.
+	Date time.Time `json:"date,omitzero"`
 }
 
 // Run is the history of a workload, including the time outside of the period of the report.
@@ -90,15 +78,19 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 	defer r.mu.Unlock()
 	s := scopeOf(v, in, r.decode(l).monthAccounts)
 	q.Includes = s.includes
+	if q.Subtree != "" && !s.Queues { // The filter must reveal neither the tree nor the cost of a hidden queue.
+		q.Includes = func(a ledger.Account) bool { return s.includes(a) && s.masked(a).Queue == request.Queue }
+	}
 
-	out := &Report{From: latest(q.From, l.Since), By: request.By, Rows: []Row{}, Caveats: caveatsOf(l, v)}
-	out.To = latest(out.From, earliest(cmp.Or(q.To, l.AsOf), l.AsOf))
+	out := &Report{By: request.By, Rows: []Row{}, Caveats: caveatsOf(l, v), Queue: request.Queue, Daily: request.Daily}
+	out.setPeriod(l, q)
+	q.From = latest(q.From, out.ExpiredBefore)
 	runs := map[rowKey][]Run{}
 	if request.By == ledger.ByWorkload {
 		ends := endsOf(slices.Concat(in.Snapshot.Gangs, in.ObservedGangs))
 		// The end is left open, because a workload that ran during the period may have finished after it.
 		for _, w := range l.Workloads(ledger.Query{From: q.From, Includes: s.includes}) {
-			key := rowKey{w.Account(), w.Ref}
+			key := rowKey{Account: w.Account(), workload: w.Ref}
 			if end := ends[w.Ref]; end != nil && !w.Finished {
 				w.Finished, w.Ended = true, cmp.Or(w.Ended, end.At, l.AsOf)
 			}
@@ -109,16 +101,37 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 	if request.SortBy == SortByWasted {
 		slices.SortStableFunc(rows, mostWastedFirst)
 	}
+	slices.SortStableFunc(rows, func(a, b ledger.Row) int { return a.Date.Compare(b.Date) })
 	var total ledger.Usage
 	for _, row := range rows {
 		total = total.Add(row.Usage)
 		out.Rows = append(out.Rows, Row{
 			Queue: row.Queue, Namespace: row.Namespace, Kind: row.Workload.Kind, Name: row.Workload.Name,
-			Amounts: amountsOf(row.Usage), Runs: runs[rowKey{row.Account, row.Workload}],
+			Amounts: AmountsOf(row.Usage), Runs: runs[rowKey{Account: row.Account, workload: row.Workload}], Date: row.Date,
 		})
 	}
-	out.Total = amountsOf(total)
+	out.Total = AmountsOf(total)
 	return out, nil
+}
+
+// setPeriod sets the part of a query's period that the ledger covers, and says what has expired.
+func (r *Report) setPeriod(l *ledger.Ledger, q ledger.Query) {
+	r.From = latest(q.From, l.Since)
+	if kept := l.KeptSince(); r.From.Before(kept) {
+		r.From, r.ExpiredBefore = kept, kept
+	}
+	if kept := l.WorkloadsKeptSince(); r.By == ledger.ByWorkload && r.From.Before(kept) {
+		r.WorkloadsExpiredBefore = kept
+	}
+	r.To = latest(r.From, earliest(cmp.Or(q.To, l.AsOf), l.AsOf))
+}
+
+// PeriodOf returns the time that a row covers.
+func (r *Report) PeriodOf(row *Row) (from, to time.Time) {
+	if row.Date.IsZero() {
+		return r.From, r.To
+	}
+	return latest(r.From, row.Date), earliest(r.To, row.Date.Add(ledger.Day))
 }
 
 // endsOf returns how the top owners of gangs have ended, with nil for an owner that has an unfinished gang. The ledger cannot tell,
@@ -126,7 +139,7 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 func endsOf(gangs []*snapshot.Gang) map[snapshot.ObjectRef]*snapshot.End {
 	ends := map[snapshot.ObjectRef]*snapshot.End{}
 	for _, g := range gangs {
-		owner := cmp.Or(g.RootOwner, g.Ref())
+		owner := ledger.WorkloadOf(g)
 		if end, known := ends[owner]; !known || end != nil {
 			ends[owner] = g.End
 		}
@@ -146,38 +159,7 @@ func caveatsOf(l *ledger.Ledger, v overview.Viewer) Caveats {
 
 // Notes returns the sentences that go with the report, given how much of its total is an estimate.
 func (r *Report) Notes(estimated snapshot.Dollars) []string {
-	return r.notes(estimated, r.Total.Reclaimable)
-}
-
-// notes says what could have been saved, and why the amounts may be incomplete.
-func (c Caveats) notes(estimated snapshot.Dollars, reclaimable Amount) (notes []string) {
-	if reclaimable != (Amount{}) {
-		notes = append(notes, fmt.Sprintf("The idle policy Reclaim would have freed %.1f GPU-hours, worth %s.",
-			reclaimable.GPUHours, overview.Hourly(reclaimable.Cost)))
-	}
-	if len(c.Damaged) > 0 {
-		notes = append(notes, fmt.Sprintf("The ledger has damaged data, so some amounts may be missing: %s.", strings.Join(c.Damaged, ", ")))
-	}
-	if estimated > 0 {
-		notes = append(notes, fmt.Sprintf("%s of the total is an estimate for times when capmgr was not running.", overview.Hourly(estimated)))
-	}
-	if c.Partial {
-		notes = append(notes, "You see only the costs of your namespaces and their queues.")
-	}
-	return notes
-}
-
-func amountOf(a ledger.Amount) Amount { return Amount{a.GPUHours(), a.Cost} }
-
-func amountsOf(u ledger.Usage) Amounts {
-	a := Amounts{
-		Amount: amountOf(u.Total()), Wasted: amountOf(u.Wasted()), Categories: map[string]Amount{},
-		Estimated: amountOf(u.Estimated), Reclaimable: amountOf(u.Reclaimable),
-	}
-	for c := range ledger.NumCategories {
-		a.Categories[c.String()] = amountOf(u.Parts[c])
-	}
-	return a
+	return r.notes(estimated, r.Total)
 }
 
 func runOf(w ledger.Workload) Run {

@@ -39,7 +39,7 @@ func (r *Reporter) decode(l *ledger.Ledger) *decoded {
 			d.namespaces = append(d.namespaces, row.Namespace)
 		}
 	}
-	d.monthRows = l.Rows(ledger.Query{From: d.month.Start}, ledger.ByWorkload)
+	d.monthRows = l.Rows(ledger.Query{From: d.month.Start, SplitsAncestors: true}, ledger.ByWorkload)
 	seen := map[ledger.Account]bool{}
 	for _, row := range d.monthRows {
 		if !seen[row.Account] {

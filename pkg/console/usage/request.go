@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"strconv"
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -15,11 +16,30 @@ const Path = "/ui/usage.json"
 
 // Request asks for a report. Its times stay text until they reach the manager, because the playground has its own clock.
 type Request struct {
-	// Since and Until are dates, or durations before now. An empty one leaves that end of the period open.
+	// Since and Until are dates, months, or durations before now. An empty one leaves that end of the period open.
 	Since, Until string
 	By           ledger.Grouping
 	// SortBy is SortByCost or SortByWasted. An empty one means SortByCost.
 	SortBy string
+	// Queue limits the report to a queue and its descendants. It may be empty.
+	Queue string
+	// Daily asks for separate rows for each day.
+	Daily bool
+}
+
+// ByDepartment has a row for each top-level queue, which includes its descendants.
+const ByDepartment ledger.Grouping = "department"
+
+const monthLayout = "2006-01"
+
+// SetMonth sets the period to a calendar month.
+func (r *Request) SetMonth(text string) error {
+	start, err := time.Parse(monthLayout, text)
+	if err != nil {
+		return fmt.Errorf("--month must be a month such as 2026-10; got %.40q", text)
+	}
+	r.Since, r.Until = start.Format(time.DateOnly), start.AddDate(0, 1, 0).Format(time.DateOnly)
+	return nil
 }
 
 // These are the amounts by which the rows of a report can be sorted.
@@ -30,19 +50,25 @@ const (
 
 // URL returns the path and the query by which the manager is asked.
 func (r Request) URL() string {
-	return Path + "?" + url.Values{"since": {r.Since}, "until": {r.Until}, "by": {string(r.By)}, "sortBy": {r.SortBy}}.Encode()
+	return Path + "?" + url.Values{
+		"since": {r.Since}, "until": {r.Until}, "by": {string(r.By)}, "sortBy": {r.SortBy},
+		"queue": {r.Queue}, "daily": {strconv.FormatBool(r.Daily)},
+	}.Encode()
 }
 
 // RequestOf is the inverse of Request.URL.
 func RequestOf(u *url.URL) Request {
 	values := u.Query()
-	return Request{Since: values.Get("since"), Until: values.Get("until"), By: ledger.Grouping(values.Get("by")), SortBy: values.Get("sortBy")}
+	return Request{
+		Since: values.Get("since"), Until: values.Get("until"), By: ledger.Grouping(values.Get("by")), SortBy: values.Get("sortBy"),
+		Queue: values.Get("queue"), Daily: values.Get("daily") == "true",
+	}
 }
 
 // query returns the whole days that the request touches.
 func (r Request) query(now time.Time) (q ledger.Query, err error) {
-	if r.By != ledger.ByQueue && r.By != ledger.ByNamespace && r.By != ledger.ByWorkload {
-		return q, errors.New("--by must be queue, namespace or workload")
+	if r.By != ledger.ByQueue && r.By != ledger.ByNamespace && r.By != ledger.ByWorkload && r.By != ByDepartment {
+		return q, errors.New("--by must be queue, namespace, workload or department")
 	}
 	if r.SortBy != "" && r.SortBy != SortByCost && r.SortBy != SortByWasted {
 		return q, errors.New("--sort-by must be cost or wasted")
@@ -59,6 +85,7 @@ func (r Request) query(now time.Time) (q ledger.Query, err error) {
 	case r.Until != "" && !q.To.After(q.From):
 		return q, fmt.Errorf("--until %s must be later than --since %s", r.Until, r.Since)
 	}
+	q.Subtree, q.SplitsDates, q.SplitsAncestors = r.Queue, r.Daily, r.By == ByDepartment
 	return q.Rounded(ledger.Day), nil
 }
 
@@ -66,12 +93,14 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
 	}
-	if date, err := time.Parse(time.DateOnly, text); err == nil {
-		return date, nil
+	for _, layout := range []string{time.DateOnly, monthLayout} {
+		if date, err := time.Parse(layout, text); err == nil {
+			return date, nil
+		}
 	}
 	ago, err := v1alpha1.ParseDuration(text)
 	if err != nil || ago < 0 {
-		return time.Time{}, fmt.Errorf("must be a duration such as 30d or 12h, or a date such as 2026-11-01; got %.40q", text)
+		return time.Time{}, fmt.Errorf("must be a duration such as 30d or 12h, a date such as 2026-11-01, or a month such as 2026-11; got %.40q", text)
 	}
 	return now.Add(-ago), nil
 }

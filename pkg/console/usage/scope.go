@@ -3,6 +3,7 @@ package usage
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/ledger"
@@ -63,7 +64,23 @@ func (s scope) masked(a ledger.Account) ledger.Account {
 // rowKey is what tells the rows of a report apart.
 type rowKey struct {
 	ledger.Account
-	workload snapshot.ObjectRef
+	workload  snapshot.ObjectRef
+	date      time.Time
+	ancestors ledger.Ancestors
+}
+
+// byPlace is like ledger.ByQueue, but has a row for each place that a queue has had in the tree.
+const byPlace ledger.Grouping = "place"
+
+// departmentOf returns the top-level queue of a row as the viewer may see it.
+func (s scope) departmentOf(r ledger.Row) string {
+	switch ancestors := r.Ancestors.Names(); {
+	case len(ancestors) == 0:
+		return s.masked(r.Account).Queue
+	case s.Queues:
+		return ancestors[0]
+	}
+	return Hidden
 }
 
 // group adds up the rows by workload that the viewer may see. Rows whose names are hidden merge, so that not even their number
@@ -74,8 +91,12 @@ func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger
 		if !s.includes(r.Account) {
 			continue
 		}
-		key := rowKey{Account: s.masked(r.Account)}
+		key := rowKey{Account: s.masked(r.Account), date: r.Date}
 		switch {
+		case by == ByDepartment:
+			key.Account = ledger.Account{Queue: s.departmentOf(r)}
+		case by == byPlace:
+			key.Namespace, key.ancestors = "", r.Ancestors
 		case by == ledger.ByQueue:
 			key.Namespace = ""
 		case by == ledger.ByNamespace:
@@ -85,7 +106,7 @@ func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger
 		}
 		k, found := index[key]
 		if !found {
-			k, rows = len(rows), append(rows, ledger.Row{Account: key.Account, Workload: key.workload})
+			k, rows = len(rows), append(rows, ledger.Row{Account: key.Account, Workload: key.workload, Date: key.date, Ancestors: key.ancestors})
 			index[key] = k
 		}
 		rows[k].Usage = rows[k].Usage.Add(r.Usage)

@@ -1,7 +1,6 @@
 package usage
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
@@ -15,8 +14,11 @@ func ChargedTo(l *ledger.Ledger, s *snapshot.Snapshot, id snapshot.GangID) (u le
 	if g == nil {
 		return u
 	}
-	owner := cmp.Or(g.RootOwner, g.Ref())
-	if slices.ContainsFunc(s.Gangs, func(other *snapshot.Gang) bool { return other != g && other.RootOwner == owner }) {
+	owner := ledger.WorkloadOf(g)
+	sharesOwner := func(other *snapshot.Gang) bool {
+		return other != g && other.Namespace == g.Namespace && ledger.WorkloadOf(other) == owner
+	}
+	if slices.ContainsFunc(s.Gangs, sharesOwner) {
 		return u
 	}
 	inNamespace := func(a ledger.Account) bool { return a.Namespace == g.Namespace }

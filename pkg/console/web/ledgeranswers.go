@@ -1,8 +1,6 @@
 package web
 
 import (
-	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -13,10 +11,9 @@ import (
 // ledgerAnswers caches the results of queries to the latest ledger. Each query decodes stored days, which is too slow to repeat
 // for every update of a page. The results are not filtered for a viewer.
 type ledgerAnswers struct {
-	mu     sync.Mutex
-	ledger *ledger.Ledger
-	// byQueues is keyed by the names of the queues, joined with spaces.
-	byQueues  map[string][]ledger.Point
+	mu        sync.Mutex
+	ledger    *ledger.Ledger
+	byQueue   map[string][]ledger.Point
 	workloads func() []ledger.Workload
 	// byNamespace covers the current month.
 	byNamespace func() []ledger.Row
@@ -30,7 +27,7 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 	if a.ledger == l {
 		return
 	}
-	a.ledger, a.byQueues = l, map[string][]ledger.Point{}
+	a.ledger, a.byQueue = l, map[string][]ledger.Point{}
 	a.byNamespace = sync.OnceValue(func() []ledger.Row {
 		start, _ := snapshot.MonthOf(l.AsOf)
 		return l.Rows(ledger.Query{From: start}, ledger.ByNamespace)
@@ -38,20 +35,16 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 	a.workloads = sync.OnceValue(func() []ledger.Workload { return l.Workloads(ledger.Query{From: l.AsOf.Add(-finishedPeriod)}) })
 }
 
-// series returns the combined cost of some queues over time. The names must be sorted. start and step are not part of the cache
-// key, so they must be the same in all calls for one ledger.
-func (a *ledgerAnswers) series(l *ledger.Ledger, start time.Time, step time.Duration, queues []string) []ledger.Point {
+// series returns the cost of a queue and its descendants over time. start and step are not part of the cache key, so they must be the
+// same in all calls for one ledger.
+func (a *ledgerAnswers) series(l *ledger.Ledger, start time.Time, step time.Duration, queue string) []ledger.Point {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.use(l)
-	key := strings.Join(queues, " ")
-	if a.byQueues[key] == nil {
-		a.byQueues[key] = l.Series(ledger.Query{From: start, Includes: func(account ledger.Account) bool {
-			_, found := slices.BinarySearch(queues, account.Queue)
-			return found
-		}}, step)
+	if a.byQueue[queue] == nil {
+		a.byQueue[queue] = l.Series(ledger.Query{From: start, Subtree: queue}, step)
 	}
-	return a.byQueues[key]
+	return a.byQueue[queue]
 }
 
 // recent returns the workloads that have finished within finishedPeriod, and those that are still being charged.

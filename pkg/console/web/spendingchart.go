@@ -41,9 +41,7 @@ func layerOf(name, color string, series []ledger.Point, amount func(ledger.Usage
 
 // layerOfQueue returns a layer with the cost of a queue and its descendants. The caller must check that the viewer may see all of it.
 func (v spendingView) layerOfQueue(name, color string) layer {
-	queues := overview.Subtree(v.snapshot, name)
-	queues[name] = true // An observer also reports on labels for which no Queue exists.
-	series := v.answers.series(v.ledger, v.Start, v.Step, slices.Sorted(maps.Keys(queues)))
+	series := v.answers.series(v.ledger, v.Start, v.Step, name)
 	return layerOf(name, color, series, ledger.Usage.Total)
 }
 

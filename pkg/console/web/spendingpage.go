@@ -80,6 +80,9 @@ func (v spendingView) parts(frame) []part {
 
 // spent prints the cost of some usage, with a tilde if a part of it is an estimate.
 func spent(u ledger.Usage) g.Node {
+	if usage.AmountsOf(u).IsCostUnknown() {
+		return quiet(usage.Unknown)
+	}
 	if u.Estimated.Cost == 0 {
 		return g.Text(overview.Sum(u.Total().Cost))
 	}
@@ -94,6 +97,9 @@ func percentOf(part, whole ledger.Amount) string {
 func exceedsBudget(s usage.Spending) bool { return s.Budget != nil && s.Forecast > *s.Budget }
 
 func forecastOf(s usage.Spending) g.Node {
+	if s.Forecast == 0 && usage.AmountsOf(s.Usage).IsCostUnknown() {
+		return quiet(usage.Unknown)
+	}
 	return h.Span(g.If(exceedsBudget(s), h.Class("bad")), g.Text(overview.Sum(s.Forecast)))
 }
 
@@ -118,6 +124,9 @@ func (v spendingView) forecastFigure(s usage.Spending) g.Node {
 }
 
 func (v spendingView) wasteFigure() g.Node {
+	if usage.AmountsOf(v.Total.Usage).IsCostUnknown() {
+		return figure("Wasted", quiet(usage.Unknown), "no node has a price")
+	}
 	wasted := v.Total.Wasted()
 	return g.If(!v.Start.IsZero(), figure("Wasted", g.Text(overview.Sum(wasted.Cost)), percentOf(wasted, v.Total.Total())+" of the spending"))
 }
@@ -189,7 +198,12 @@ func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) el
 		{"Budget", "num", func(t team) g.Node { return budgetOf(t.Spending) }},
 	}
 	if isDetailed {
-		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string { return percentOf(t.Wasted(), t.Total()) }))
+		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string {
+			return choose(usage.AmountsOf(t.Usage).IsCostUnknown(), usage.Unknown, percentOf(t.Wasted(), t.Total()))
+		}))
+	}
+	if isDetailed && v.Total.Marks[ledger.Sampled] > 0 {
+		columns = append(columns, textColumn("Utilization", "num wide", func(t team) string { return usage.AmountsOf(t.Usage).Utilization.String() }))
 	}
 	return section("h-teams", len(shown) > 0, heading("h-teams", "Spending by team", more), table("", shown, columns...),
 		para("legend wide", legendKey("solid", "spent"), legendKey("pale", "forecast"), legendKey("tick", "monthly budget")),
@@ -250,12 +264,18 @@ func (v spendingView) categories() element {
 	for c := range ledger.NumCategories {
 		all = append(all, c)
 	}
-	parts := v.Total.Parts
+	parts, total := v.Total.Parts, usage.AmountsOf(v.Total.Usage)
+	known := func(c category, isMoney bool, amount g.Node) g.Node {
+		isUnknown := (c == ledger.Idle && total.IsIdleUnknown()) || (isMoney && total.IsCostUnknown())
+		return choose(isUnknown, quiet(usage.Unknown), amount)
+	}
 	return section("h-categories", len(v.Teams) > 0, heading("h-categories", "Where the money went"),
 		table("", all,
 			column[category]{"Category", "", func(c category) g.Node { return g.Text(categoryTexts[c]) }},
-			column[category]{"GPU-hours", "num wide", func(c category) g.Node { return g.Text(overview.Thousands(parts[c].GPUHours())) }},
-			column[category]{"Cost", "num", func(c category) g.Node { return g.Text(overview.Sum(parts[c].Cost)) }},
-			column[category]{"Share", "num", func(c category) g.Node { return quiet(percentOf(parts[c], v.Total.Total())) }}),
+			column[category]{"GPU-hours", "num wide", func(c category) g.Node {
+				return known(c, false, g.Text(overview.Thousands(parts[c].GPUHours())))
+			}},
+			column[category]{"Cost", "num", func(c category) g.Node { return known(c, true, g.Text(overview.Sum(parts[c].Cost))) }},
+			column[category]{"Share", "num", func(c category) g.Node { return known(c, true, quiet(percentOf(parts[c], v.Total.Total()))) }}),
 		para("after small quiet", g.Text("For other periods, run "), h.Code(g.Text("capmgr usage"))))
 }

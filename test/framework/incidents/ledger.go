@@ -31,7 +31,7 @@ func withIdleGPUs(n snapshot.Node, since time.Time) *snapshot.Node {
 	n.Pods = slices.Clone(n.Pods)
 	for k, p := range n.Pods {
 		n.Pods[k] = new(*p)
-		n.Pods[k].GPUsUnusedSince = since
+		n.Pods[k].GPUsUnusedSince, n.Pods[k].GPUUtilization = since, snapshot.Utilization{Measured: true}
 	}
 	return &n
 }
