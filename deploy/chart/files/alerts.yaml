@@ -79,3 +79,23 @@ groups:
     annotations:
       summary: The ledger cannot be saved, or a part of it is damaged.
       description: The log of the leader has the error. docs/admin/operations.md#the-ledger says what happens to damaged data.
+
+  - alert: CapmgrBudgetForecastExceeded
+    expr: |
+      max by (queue) (capmgr_monthly_budget_dollars{kind="forecast"}) > max by (queue) (capmgr_monthly_budget_dollars{kind="allowed"})
+      and max by (queue) (capmgr_monthly_budget_dollars{kind="spent"}) < max by (queue) (capmgr_monthly_budget_dollars{kind="allowed"})
+    for: 1h
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ with $labels.queue }}Queue {{ . }}{{ else }}The cluster{{ end }} is expected to exceed its monthly budget."
+      description: "`capmgr usage --by workload` shows where the money goes."
+
+  - alert: CapmgrBudgetSpent
+    # A budget of 0 closes a queue on purpose, so it raises the alert only if something was spent.
+    expr: |
+      max by (queue) (capmgr_monthly_budget_dollars{kind="spent"} > 0) >= max by (queue) (capmgr_monthly_budget_dollars{kind="allowed"})
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: "{{ with $labels.queue }}Queue {{ . }}{{ else }}The cluster{{ end }} has spent its monthly budget."
+      description: New preemptible work waits until the next month. Running work continues, and keeps costing money.
