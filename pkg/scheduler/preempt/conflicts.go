@@ -3,6 +3,7 @@ package preempt
 import (
 	"iter"
 
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 )
 
@@ -34,7 +35,7 @@ func (s *search) cheapestConflicting(p needyPod) (_ []*Victim, err error) {
 		if !p.RequestOn(n.Node).FitsIn(n.FreeSoon()) && !s.conflictRemains(p, n) {
 			continue
 		}
-		set := s.smallestSet(node, s.allowedInConflict(p), func(victims []*Victim) (fits bool) {
+		set := s.smallestSet(node, s.allowedInConflict(p, n), func(victims []*Victim) (fits bool) {
 			if err == nil && s.suffices(p, n, victims...) {
 				checks++
 				fits, err = s.fitsWithout(p, n, victims)
@@ -67,10 +68,15 @@ func (s *search) conflictRemains(p needyPod, n *placement.Node) bool {
 
 // allowedInConflict returns a function that reports whether a victim has to give way to a pod that it conflicts with. Queues have no fair
 // share of ports and the like, so other queues lose only what they borrow.
-func (s *search) allowedInConflict(p needyPod) func(*Victim) bool {
+func (s *search) allowedInConflict(p needyPod, n *placement.Node) func(*Victim) bool {
 	return func(v *Victim) bool {
-		needsNoShare := v.IsUnused() || v.Gang.Queue == s.Gang.Queue
-		return (needsNoShare && s.hasRight(v, p.Request)) || s.mayEvict(v, p.Request)
+		switch {
+		case v.IsUnused() || v.Gang.Queue == s.Gang.Queue || v.frees(p.Request):
+			return s.hasRight(v, contest{p.Request, n.Allocatable.MilliGPU > 0})
+		case p.Request.MilliGPU > 0: // The victim has no GPUs, but it may keep guaranteed ones from being used.
+			return s.hasRight(v, contest{snapshot.GPU.Only(p.Request), n.Allocatable.MilliGPU > 0})
+		}
+		return false
 	}
 }
 

@@ -21,6 +21,8 @@ type Index struct {
 	// priorities has the priority of each gang with victims, by queue and in ascending order.
 	priorities map[string][]int64
 
+	withoutGPUs map[string]int // This counts the gangs with victims and without any GPUs, by queue.
+
 	unused         victimLists // This is the part of byNode that is unused.
 	unusedWithGPUs int         // This many unused victims have GPUs.
 
@@ -74,10 +76,14 @@ func (x *Index) add(g *gang.Info, victims []*Victim) {
 		x.byQueue.of = map[string][]*Victim{}
 		x.byNode.of = map[string][]*Victim{}
 		x.unused.of = map[string][]*Victim{}
+		x.withoutGPUs = map[string]int{}
 		x.priorities = map[string][]int64{}
 	}
 	x.priorities[g.Queue] = slices.Insert(x.priorities[g.Queue], x.afterPriority(victims[0]), victims[0].cost.priority)
 	x.ByGang[g.ID] = victims
+	if !hasGPUs(g) {
+		x.withoutGPUs[g.Queue]++
+	}
 	x.added = append(x.added, victims...)
 }
 
@@ -138,9 +144,13 @@ func (x *Index) Remove(g *gang.Info) {
 	if victims := x.ByGang[g.ID]; victims != nil {
 		at := x.afterPriority(victims[0])
 		x.priorities[g.Queue] = slices.Delete(x.priorities[g.Queue], at-1, at)
+		if !hasGPUs(g) {
+			x.withoutGPUs[g.Queue]--
+		}
 	}
 	if len(x.priorities[g.Queue]) == 0 {
 		delete(x.priorities, g.Queue)
+		delete(x.withoutGPUs, g.Queue)
 	}
 	delete(x.ByGang, g.ID)
 }

@@ -20,12 +20,14 @@ const (
 // stays. So does a victim whose queue is within its quota, if the preemptor would exceed its own quota.
 func (s *search) mayRelocate(v *Victim) bool {
 	own := s.Queues.Of(v.Gang.Queue)
-	if staysInPlace(v) || s.Gang.LacksQuota || v.Gang.Priority > s.Gang.Priority || len(v.Pods) > maxRelocated ||
-		!s.comesBack(v) || !s.ranFor(v, max(minAge, own.MinRuntime)) {
+	if s.Gang.LacksQuota || v.Gang.Priority > s.Gang.Priority {
 		return false
 	}
-	_, quota := s.entitled(nil)
-	return quota || exceeds(own, v.Request, own.Quota)
+	canMove := !staysInPlace(v) && len(v.Pods) <= maxRelocated && s.comesBack(v)
+	if !canMove || !s.ranFor(v, max(minAge, own.MinRuntime)) {
+		return false
+	}
+	return s.own.Guarantees(s.Request, nil) || exceeds(own, v.Request, own.Quota)
 }
 
 // staysInPlace reports whether a victim is preemptible without its owner having chosen that. It is then never moved.

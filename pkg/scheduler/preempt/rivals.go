@@ -43,13 +43,15 @@ func (s *search) domainsWithRivals(p needyPod, labelsOf func(*snapshot.Pod) []st
 	nodesIn = map[domain][]string{}
 	for _, name := range s.index.byNode.names {
 		n := s.Nodes.ByName[name]
-		if s.Nodes.Evaluated++; n == nil || n.Object == nil {
+		s.Nodes.Evaluated++
+		if n == nil || n.Object == nil {
 			continue
 		}
 		for _, other := range n.Pods {
 			for _, label := range labelsOf(other) {
 				value, isSet := n.Object.Labels[label]
-				if !isSet || label == corev1.LabelHostname || other.Gang == p.Gang || other.Terminating || s.index.IsEvicted(other) {
+				spansNodes, isLeaving := isSet && label != corev1.LabelHostname, other.Terminating || s.index.IsEvicted(other)
+				if !spansNodes || isLeaving || other.Gang == p.Gang {
 					continue
 				}
 				d := domain{label, value}
@@ -71,7 +73,7 @@ func (s *search) evictAll(p needyPod, nodes []string, isRival func(*snapshot.Pod
 		if isEnough(nil) {
 			continue
 		}
-		set := s.smallestSet(node, s.allowedInConflict(p), isEnough)
+		set := s.smallestSet(node, s.allowedInConflict(p, s.Nodes.ByName[node]), isEnough)
 		if set.victims == nil {
 			return false
 		}

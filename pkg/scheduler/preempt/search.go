@@ -198,7 +198,12 @@ func (s *search) finish() (ok bool, err error) {
 	if err := s.spareUnneeded(); err != nil || len(s.victims) == 0 {
 		return err == nil, err
 	}
-	if ok = (s.rights() == rights || s.keepsRights()) && !s.isDisproportionate(); ok && s.moves() {
+	ok = s.rights() == rights || s.keepsRights()
+	if ok && !s.moves() {
+		err = s.shrinkInstead()
+	}
+	ok = ok && err == nil && !s.isDisproportionate()
+	if ok && s.moves() {
 		ok, err = s.placeVictims()
 	}
 	s.hasRegrets = s.hasRegrets || !ok
@@ -209,14 +214,16 @@ func (s *search) finish() (ok bool, err error) {
 func (s *search) isDisproportionate() bool {
 	evicted, largest := int64(0), (*Victim)(nil)
 	for _, v := range s.victims {
-		if s.moves() || v.Gang.Queue != s.Gang.Queue && !v.IsUnused() && !s.hasTimedOut(v) {
+		isReclaimed := v.Gang.Queue != s.Gang.Queue && !v.IsUnused()
+		if s.moves() || (isReclaimed && !s.hasTimedOut(v)) {
 			evicted += v.Request.MilliGPU
 			if largest == nil || v.Request.MilliGPU > largest.Request.MilliGPU {
 				largest = v
 			}
 		}
 	}
-	if _, quota := s.entitled(nil); evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) || quota && !s.moves() {
+	isExempt := !s.moves() && s.own.Guarantees(s.Request, nil)
+	if isExempt || evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) {
 		return false
 	}
 	if s.protected == nil {
@@ -290,7 +297,7 @@ func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) boo
 				best = v
 				break
 			}
-			if !isUnused && !s.moves() && q != s.Gang.Queue && !s.mayReclaim(q, s.Request) {
+			if !isUnused && !s.moves() && q != s.Gang.Queue && !s.mayReclaimAny(q) {
 				break
 			}
 		}
@@ -404,7 +411,7 @@ func (s supplier) Cost() []int64 {
 		}
 		all, busy = all.plus(v.cost), max(busy, v.cost.busy)
 		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && !v.IsUnused() &&
-			own.Quota.Exceeded(own.Occupied, v.Request.Dominant().Only(v.Request)) == snapshot.NumDimensions {
+			s.isWithinQuota(v, own) {
 			withinQuota++
 		}
 		for _, p := range v.Pods {
@@ -417,6 +424,15 @@ func (s supplier) Cost() []int64 {
 		int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
 		work, int64(all.whole), all.milliCPU, all.priority, int64(all.restarts),
 	}
+}
+
+// isWithinQuota reports whether the quota of its own team covered a victim when the decision began.
+func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
+	if !hasGPUs(v.Gang) && s.Request.MilliGPU > 0 && team.Quota.MilliCPU == snapshot.Unlimited {
+		return false
+	}
+	resource := v.Gang.Allocated.Dominant()
+	return resource.Of(team.Occupied) <= team.Quota.Of(resource)
 }
 
 // singleVictims yields victims that make room for a pod by themselves, the cheapest first.

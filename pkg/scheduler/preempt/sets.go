@@ -114,14 +114,14 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 func (s *search) allowedOn(p needyPod, n *placement.Node) func(*Victim) bool {
 	contested, isShort := contestedOn(n, p.RequestOn(n.Node))
 	return func(v *Victim) bool {
-		short := contested
-		switch {
-		case v.Request.MilliGPU > 0: // Free GPUs are of no use to the gang while the victim holds the CPUs that it also needs.
-			short.MilliGPU = s.Request.MilliGPU
-		case isShort: // It may hold the CPUs or the memory that the pod needs beside the GPUs.
-			short.MilliGPU = 0
+		c := contest{contested, n.Allocatable.MilliGPU > 0}
+		if isShort && v.Request.MilliGPU == 0 { // It may hold the CPUs or the memory that the pod needs beside the GPUs.
+			c.MilliGPU = 0
 		}
-		return s.mayEvict(v, short)
+		helps := v.frees(c.Resources)
+		// Free GPUs are of no use to the preemptor while a gang that borrows GPUs holds the CPUs that it also needs.
+		c.MilliGPU = s.Request.MilliGPU
+		return (helps || v.frees(c.Resources)) && s.hasRight(v, c)
 	}
 }
 

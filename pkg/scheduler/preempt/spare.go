@@ -51,12 +51,13 @@ func (s *search) spareUnneeded() error {
 	for _, v := range slices.SortedStableFunc(slices.Values(s.victims), func(a, b *Victim) int { return compareVictims(b, a) }) {
 		mayRearrange := len(s.Pods) > 1 && len(s.Pods) <= maxRearranged && v.Request.MilliGPU <= s.Nodes.GPUsFreeSoon
 		stopsAnyway := !v.Whole && slices.ContainsFunc(s.victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
-		if stopsAnyway || !mayRearrange && !v.Request.FitsIn(unused) {
+		if stopsAnyway || (!mayRearrange && !v.Request.FitsIn(unused)) {
 			continue
 		}
 		ok, err := s.spare(v, func(p *snapshot.Pod, n *placement.Node) bool {
 			// Only the filters can tell whether a pod that depends on others fits beside the victim.
-			return slices.Contains(v.nodes, n.Name) && (s.conflicts || s.Nodes.DependsOnOthers(p) || n.IsOvercommitted()) || s.isRival(p, v)
+			mayCollide := v.RunsOn(n.Name) && (s.conflicts || s.Nodes.DependsOnOthers(p) || n.IsOvercommitted())
+			return mayCollide || s.isRival(p, v)
 		})
 		if !ok && err == nil && mayRearrange {
 			ok, err = s.spare(v, func(*snapshot.Pod, *placement.Node) bool { return true })
@@ -80,7 +81,7 @@ func (s *search) keepsRights() bool {
 	}
 	again := s.newSearch(s.Preemptor)
 	for _, v := range s.victims {
-		if !again.hasRight(v, s.Request) {
+		if !again.hasRight(v, contest{s.Request, true}) {
 			s.protected = cmp.Or(s.protected, again.protected)
 			return false
 		}
@@ -109,24 +110,32 @@ func (s *search) unusedOnVacatedNodes() (unused snapshot.Resources) {
 // changes nothing.
 func (s *search) spare(v *Victim, hasToMove func(*snapshot.Pod, *placement.Node) bool) (ok bool, err error) {
 	checkpoint := s.Journal.Checkpoint()
+	s.takeBack(v)
+	if ok, err = s.stillFits(hasToMove); !ok {
+		s.Journal.Rollback(checkpoint)
+	}
+	return ok, err
+}
+
+// takeBack removes a victim from the search.
+func (s *search) takeBack(v *Victim) {
 	if s.moves() {
 		s.unmark(v)
 	} else {
 		s.Spare(v)
 	}
-	if s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated) == nil {
-		moved := slices.DeleteFunc(slices.Clone(s.Pods), func(p *snapshot.Pod) bool {
-			n := s.Nodes.NodeOf(p)
-			return n == nil || !hasToMove(p, n)
-		})
-		ok, err = s.placeAgain(moved)
-	}
-	if !ok {
-		s.Journal.Rollback(checkpoint)
-		return false, err
-	}
 	s.setVictims(slices.DeleteFunc(slices.Clone(s.victims), func(o *Victim) bool { return o == v }))
-	return true, nil
+}
+
+// stillFits reports whether the preemptor is within its limits, and whether its pods that have to move find places.
+func (s *search) stillFits(hasToMove func(*snapshot.Pod, *placement.Node) bool) (bool, error) {
+	if s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated) != nil {
+		return false, nil
+	}
+	return s.placeAgain(slices.DeleteFunc(slices.Clone(s.Pods), func(p *snapshot.Pod) bool {
+		n := s.Nodes.NodeOf(p)
+		return n == nil || !hasToMove(p, n)
+	}))
 }
 
 // placeAgain takes some pods off their nodes and places them again. Pods whose node still has enough capacity stay there if they can, so

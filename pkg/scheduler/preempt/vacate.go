@@ -20,7 +20,7 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 	s.round = onlyUnused
 	for _, q := range s.index.byQueue.names {
 		for _, v := range s.candidates(q) {
-			if v = s.remaining(v); v != nil && !s.index.blocked(v.Pods) && s.hasRight(v, p.Request) {
+			if v = s.remaining(v); v != nil && !s.index.blocked(v.Pods) && s.hasRight(v, contest{}) {
 				s.evict(v)
 			}
 		}
@@ -29,9 +29,15 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 		return s.victims
 	}
 	s.round = onlyBorrowers
-	_, withinQuota := s.entitled(nil)
+	withinQuota := s.own.Guarantees(p.Request, nil)
+	isOnGPUNodes := func(v *Victim) bool {
+		return !slices.ContainsFunc(v.nodes, func(name string) bool {
+			n := c.Nodes.ByName[name]
+			return n != nil && n.Allocatable.MilliGPU == 0
+		})
+	}
 	allowed := func(v *Victim) bool {
-		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.mayEvict(v, snapshot.Resources{MilliGPU: p.Request.MilliGPU})
+		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.hasRight(v, contest{snapshot.GPU.Only(p.Request), isOnGPUNodes(v)})
 	}
 	isWork := func(p *snapshot.Pod) bool { return !p.BelongsToNode }
 	var sets []victimSet
@@ -44,7 +50,12 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 	slices.SortFunc(sets, compareSets)
 	for _, set := range sets { // Each eviction may end the right to later victims, so their sets are computed again.
 		for _, v := range s.smallestSet(set.node, allowed, s.rids(set.node, isWork)).victims {
-			s.evict(v)
+			if v.Whole && s.evictElasticPods(v) { // The caller can then take back the rest of the gang by itself.
+				v = s.remaining(v)
+			}
+			if v != nil {
+				s.evict(v)
+			}
 		}
 	}
 	return s.victims

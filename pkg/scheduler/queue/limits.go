@@ -87,6 +87,43 @@ func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota
 	return fair, quota
 }
 
+// Guarantees reports whether the quotas of a queue, and of the queues above it up to but not including ancestor, cover a request. For a
+// request with GPUs, only the GPU quotas count.
+func (q *Queue) Guarantees(request snapshot.Resources, ancestor *Queue) bool {
+	if request.MilliGPU > 0 {
+		request = snapshot.GPU.Only(request)
+	}
+	_, quota := q.Within(request, ancestor)
+	return quota
+}
+
+// BorrowsGPUs reports whether a queue, or one between it and an ancestor, exceeds its GPU quota.
+func (q *Queue) BorrowsGPUs(ancestor *Queue) bool {
+	for ; q != ancestor; q = q.Parent {
+		if q.Allocated.MilliGPU > q.Quota.Of(snapshot.GPU) {
+			return true
+		}
+	}
+	return false
+}
+
+// HasFiniteQuotaFor reports whether somebody has set CPUs or memory aside for the work of a queue, including an additional request. The
+// queue, or one between it and an ancestor, must stay within a finite quota for either, and within its quotas for the contested resources.
+func (q *Queue) HasFiniteQuotaFor(request, contested snapshot.Resources, ancestor *Queue) bool {
+	contested.MilliGPU = 0
+	for ; q != ancestor; q = q.Parent {
+		use := q.Allocated.Add(request)
+		covers := func(d snapshot.Dimension) bool {
+			isFinite := d.Of(snapshot.Resources(q.Quota)) != snapshot.Unlimited
+			return isFinite && d.Of(use) > 0 && d.Of(use) <= q.Quota.Of(d)
+		}
+		if (covers(snapshot.CPU) || covers(snapshot.Memory)) && q.Quota.Exceeded(use, contested) == snapshot.NumDimensions {
+			return true
+		}
+	}
+	return false
+}
+
 // IsBelow reports whether q is the given ancestor or one of its descendants.
 func (q *Queue) IsBelow(ancestor *Queue) bool {
 	for q != nil && q != ancestor {
