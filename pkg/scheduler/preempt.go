@@ -154,7 +154,7 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 		switch {
 		case v.Idle:
 			reason = explain.BecauseIdle(g)
-		case v.Gang.IsAbandoned():
+		case v.IsUnused():
 			reason = explain.AfterFinishing(g)
 		}
 		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})

@@ -70,7 +70,7 @@ func (d *decision) priceOf(c *comparison, w way, found *facts.Result) price {
 		for _, pod := range v.Pods {
 			grace = max(grace, pod.TerminationGracePeriod())
 		}
-		if v.Idle || v.Gang.IsAbandoned() {
+		if v.IsUnused() {
 			continue
 		}
 		p.victims += c.rates.ofLoss(v.Request, d.preemption.TimeLost(v))

@@ -161,7 +161,8 @@ func TestTopologyEviction(t *testing.T) {
 	}{
 		"the rack that loses least": {[]int32{20, 30, 10, 20}, []string{"low-2", "low-3"}},
 		"not the two cheapest pods": {[]int32{10, 90, 20, 20}, []string{"low-2", "low-3"}},
-		"the rack with a free node": {[]int32{10, 10, 0, 30}, []string{"low-3"}},
+		"the rack with a free node": {[]int32{10, 10, 0, 10}, []string{"low-3"}},
+		"lower priorities first":    {[]int32{10, 10, 0, 30}, []string{"low-0", "low-1"}},
 		"no rack can be vacated":    {[]int32{10, 90, 90, 10}, nil},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -20,6 +20,7 @@ func (c Cluster) Displaced(v *Victim) []*Victim {
 	}
 	c.RequeueAt = func(time.Time) {}
 	s := c.newSearch(Preemptor{Gang: v.Gang, Pods: v.Pods, Request: v.Request})
+	s.keepsBudgets = true
 	if !s.mayStopAnyWork() || !c.comesBack(v) {
 		return nil
 	}
@@ -32,20 +33,17 @@ func (c Cluster) Displaced(v *Victim) []*Victim {
 // victimsByAmount evicts victims that need no wait until they have freed as much as the preemptor requests, and returns those that were
 // working. It returns nil if they are not enough.
 func (s *search) victimsByAmount() []*Victim {
-	resource, largest := s.Request.Dominant(), slices.MaxFunc(s.Pods, compareRequests)
-	suits := func(node string) bool {
-		n := s.Nodes.ByName[node]
-		return n != nil && largest.RequestOn(n.Node).FitsIn(n.Allocatable) && s.Nodes.Suits(largest, n.Node)
-	}
+	resource := s.Request.Dominant()
 	helps := func(v *Victim) bool {
-		return (v.IsUnused() || s.isOwed(v)) && !s.index.blocked(v.Pods) && slices.ContainsFunc(v.nodes, suits)
+		needsNoWait := v.IsUnused() || s.isOwed(v)
+		return needsNoWait && slices.ContainsFunc(v.nodes, s.suitsLargestPod) && s.mayEvict(v, resource.Only(s.Request))
 	}
 	missing := resource.Of(s.Request)
 	if s.Request.MilliGPU > 0 {
 		missing = max(1, missing-s.Nodes.GPUsFreeSoon)
 	}
 	for missing > 0 {
-		v := s.cheapest(resource.Only(s.Request), helps)
+		v := s.cheapest(helps)
 		if v == nil {
 			return nil
 		}

@@ -1,7 +1,9 @@
 package preempt
 
 import (
+	"cmp"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/journal"
@@ -14,17 +16,12 @@ type Index struct {
 	Journal *journal.Journal
 	ByGang  map[snapshot.GangID][]*Victim
 
-	byQueue victimLists
+	byQueue map[string]*queueVictims
+	queues  []*queueVictims // These are the values of byQueue, sorted by name.
 	byNode  victimLists
-	added   []*Victim // These victims are not in byQueue and byNode until Sort is called.
+	unused  victimLists // This is the part of byNode that is unused.
 
-	// priorities has the priority of each gang with victims, by queue and in ascending order.
-	priorities map[string][]int64
-
-	withoutGPUs map[string]int // This counts the gangs with victims and without any GPUs, by queue.
-
-	unused         victimLists // This is the part of byNode that is unused.
-	unusedWithGPUs int         // This many unused victims have GPUs.
+	unusedWithGPUs int // This many unused victims have GPUs.
 
 	// Evicted is the number of pods that the decision evicts, and OfGang is that number for each gang.
 	Evicted int
@@ -32,30 +29,57 @@ type Index struct {
 
 	evicted     map[*snapshot.Pod]bool
 	disruptions map[string]int // This counts the planned evictions for each PodDisruptionBudget.
-	gone        map[string]int // For each queue, this many victims at the start of its list are known to be evicted.
 }
 
-// victimLists holds a list of victims for each queue or node. Each list starts with the victim whose eviction loses least.
+// victimLists holds the victims of each node, sorted by breakTie.
 type victimLists struct {
-	names []string // These are the sorted names of the queues or nodes that have victims.
 	of    map[string][]*Victim
+	names []string // These are the sorted names of the nodes that have victims.
+	added []string // These names are not among them until sortNames is called.
 }
 
-func (l *victimLists) remove(name string, v *Victim) {
-	at, _ := slices.BinarySearchFunc(l.of[name], v, compareVictims)
-	l.of[name] = slices.Delete(l.of[name], at, at+1)
-	if len(l.of[name]) == 0 {
-		delete(l.of, name)
+func (l *victimLists) add(v *Victim) {
+	if l.of == nil {
+		l.of = map[string][]*Victim{}
+	}
+	for _, name := range v.nodes {
+		list := l.of[name]
+		if len(list) == 0 {
+			l.added = append(l.added, name)
+		}
+		at, _ := slices.BinarySearchFunc(list, v, breakTie)
+		l.of[name] = slices.Insert(list, at, v)
+	}
+}
+
+// sortNames sorts the new names before it inserts them. That way, the first decision only appends to the list, instead of moving
+// thousands of entries for each insertion.
+func (l *victimLists) sortNames() {
+	slices.Sort(l.added)
+	for _, name := range l.added {
 		at, _ := slices.BinarySearch(l.names, name)
-		l.names = slices.Delete(l.names, at, at+1)
+		l.names = slices.Insert(l.names, at, name)
+	}
+	l.added = nil
+}
+
+func (l *victimLists) remove(v *Victim) {
+	for _, name := range v.nodes {
+		l.of[name] = slices.DeleteFunc(l.of[name], func(o *Victim) bool { return o == v })
+		if len(l.of[name]) == 0 {
+			delete(l.of, name)
+			l.sortNames()
+			at, _ := slices.BinarySearch(l.names, name)
+			l.names = slices.Delete(l.names, at, at+1)
+		}
 	}
 }
 
 // Add adds the victims of a gang. Sort must be called before they are searched.
-func (x *Index) Add(g *gang.Info, queuePriority int) {
+func (x *Index) Add(g *gang.Info, priorityOfQueue int) {
 	victims := victimsOf(g)
 	for _, v := range victims {
-		v.cost.queuePriority = queuePriority
+		v.cost[queuePriority] = int64(priorityOfQueue)
 	}
 	x.add(g, victims)
 }
@@ -72,135 +96,83 @@ func (x *Index) add(g *gang.Info, victims []*Victim) {
 		return
 	}
 	if x.ByGang == nil {
-		x.ByGang = map[snapshot.GangID][]*Victim{}
-		x.byQueue.of = map[string][]*Victim{}
-		x.byNode.of = map[string][]*Victim{}
-		x.unused.of = map[string][]*Victim{}
-		x.withoutGPUs = map[string]int{}
-		x.priorities = map[string][]int64{}
+		x.ByGang, x.byQueue = map[snapshot.GangID][]*Victim{}, map[string]*queueVictims{}
 	}
-	x.priorities[g.Queue] = slices.Insert(x.priorities[g.Queue], x.afterPriority(victims[0]), victims[0].cost.priority)
+	if x.byQueue[g.Queue] == nil {
+		x.byQueue[g.Queue] = &queueVictims{name: g.Queue}
+		at, _ := slices.BinarySearchFunc(x.queues, g.Queue, func(q *queueVictims, name string) int { return cmp.Compare(q.name, name) })
+		x.queues = slices.Insert(x.queues, at, x.byQueue[g.Queue])
+	}
 	x.ByGang[g.ID] = victims
-	if !hasGPUs(g) {
-		x.withoutGPUs[g.Queue]++
-	}
-	x.added = append(x.added, victims...)
-}
-
-// Sort inserts the victims that were added into the lists. It sorts the new victims and the new names first. That way, the first
-// decision only appends to the lists, instead of moving thousands of entries for each insertion.
-func (x *Index) Sort() {
-	newNames := map[*victimLists][]string{}
-	insert := func(l *victimLists, name string, v *Victim) {
-		list := l.of[name]
-		at := len(list)
-		if at == 0 {
-			newNames[l] = append(newNames[l], name)
-		} else if compareVictims(v, list[at-1]) <= 0 {
-			at, _ = slices.BinarySearchFunc(list, v, compareVictims)
+	x.byQueue[g.Queue].add(victims)
+	for _, v := range victims {
+		x.byNode.add(v)
+		if v.IsUnused() {
+			x.unused.add(v)
+			x.byQueue[g.Queue].unused++
 		}
-		l.of[name] = slices.Insert(list, at, v)
-	}
-	slices.SortFunc(x.added, compareVictims)
-	for _, v := range x.added {
 		if v.IsUnused() && v.Request.MilliGPU > 0 {
 			x.unusedWithGPUs++
 		}
-		insert(&x.byQueue, v.Gang.Queue, v)
-		for _, node := range v.nodes {
-			insert(&x.byNode, node, v)
-			if v.IsUnused() {
-				insert(&x.unused, node, v)
-			}
-		}
 	}
-	for l, names := range newNames {
-		slices.Sort(names)
-		for _, name := range names {
-			at, _ := slices.BinarySearch(l.names, name)
-			l.names = slices.Insert(l.names, at, name)
-		}
-	}
-	x.added = nil
+}
+
+// Sort prepares the victims that were added for searches.
+func (x *Index) Sort() {
+	x.byNode.sortNames()
+	x.unused.sortNames()
 }
 
 // Remove removes the victims that Add has added for a gang.
 func (x *Index) Remove(g *gang.Info) {
-	if len(x.added) > 0 && x.ByGang[g.ID] != nil { // The gang's victims may not be in the lists yet.
-		x.Sort()
+	victims, q := x.ByGang[g.ID], x.byQueue[g.Queue]
+	if victims == nil {
+		return
 	}
-	for _, v := range x.ByGang[g.ID] {
+	delete(x.ByGang, g.ID)
+	for _, v := range victims {
+		x.byNode.remove(v)
+		if v.IsUnused() {
+			x.unused.remove(v)
+			q.unused--
+		}
 		if v.IsUnused() && v.Request.MilliGPU > 0 {
 			x.unusedWithGPUs--
 		}
-		x.byQueue.remove(g.Queue, v)
-		for _, node := range v.nodes {
-			x.byNode.remove(node, v)
-			if v.IsUnused() {
-				x.unused.remove(node, v)
-			}
-		}
 	}
-	if victims := x.ByGang[g.ID]; victims != nil {
-		at := x.afterPriority(victims[0])
-		x.priorities[g.Queue] = slices.Delete(x.priorities[g.Queue], at-1, at)
-		if !hasGPUs(g) {
-			x.withoutGPUs[g.Queue]--
-		}
+	q.remove(victims)
+	if len(q.victims) == 0 {
+		delete(x.byQueue, g.Queue)
+		x.queues = slices.DeleteFunc(x.queues, func(o *queueVictims) bool { return o == q })
 	}
-	if len(x.priorities[g.Queue]) == 0 {
-		delete(x.priorities, g.Queue)
-		delete(x.withoutGPUs, g.Queue)
-	}
-	delete(x.ByGang, g.ID)
-}
-
-// afterPriority returns the index of the first priority in a victim's queue that is higher than its own. Most gangs of a queue have the same
-// priority, so adding or removing one there moves few others.
-func (x *Index) afterPriority(v *Victim) int {
-	at, _ := slices.BinarySearch(x.priorities[v.Gang.Queue], v.cost.priority+1)
-	return at
 }
 
 // IsEvicted reports whether the decision evicts a pod.
 func (x *Index) IsEvicted(p *snapshot.Pod) bool { return x.evicted[p] }
 
-// candidates returns the victims of a queue, skipping the ones at the start of the list that are already evicted.
-func (x *Index) candidates(queue string) []*Victim {
-	all, gone := x.byQueue.of[queue], x.gone[queue]
-	for gone < len(all) && x.remaining(all[gone]) == nil {
+// outranksAny reports whether the queue of a gang has victims of a lower priority.
+func (x *Index) outranksAny(g *gang.Info) bool {
+	q := x.byQueue[g.Queue]
+	return q != nil && q.priorities[0] < int64(g.Priority)
+}
+
+// candidates returns the victims of a queue, the cheapest first. It skips the ones at the start of the list that are already evicted.
+func (x *Index) candidates(q *queueVictims, now time.Time) []*Victim {
+	q.sort(now)
+	gone := q.gone
+	for gone < len(q.victims) && x.remaining(q.victims[gone]) == nil {
 		gone++
 	}
-	if gone > x.gone[queue] {
-		x.setGone(queue, gone)
-	}
-	return all[gone:]
+	x.setGone(q, gone)
+	return q.victims[gone:]
 }
 
-// first returns the victim whose eviction loses least, whatever its queue. It returns nil if there is none, or if some pods of that victim's
-// gang are already evicted, because that changes its cost.
-func (x *Index) first() (first *Victim) {
-	for _, q := range x.byQueue.names {
-		if all := x.candidates(q); len(all) > 0 && (first == nil || all[0].cost.compare(first.cost) < 0) {
-			first = all[0]
-		}
+func (x *Index) setGone(q *queueVictims, n int) {
+	if q != nil && q.gone != n {
+		before := q.gone
+		q.gone = n
+		x.Journal.Record(func() { q.gone = before })
 	}
-	if first == nil || x.OfGang[first.Gang.ID] > 0 {
-		return nil
-	}
-	return first
-}
-
-func (x *Index) setGone(queue string, n int) {
-	before, known := x.gone[queue]
-	x.gone[queue] = n
-	x.Journal.Record(func() {
-		if known {
-			x.gone[queue] = before
-		} else {
-			delete(x.gone, queue) // Do not keep entries for queues that may be deleted.
-		}
-	})
 }
 
 // remaining returns the part of a victim that is not evicted yet, or nil if nothing is left. A part remains when a whole gang is
@@ -217,7 +189,7 @@ func (x *Index) remaining(v *Victim) *Victim {
 		return nil
 	}
 	rest := newVictim(v.Gang, pods, v.Whole)
-	rest.cost.queuePriority = v.cost.queuePriority
+	rest.cost[queuePriority] = v.cost[queuePriority]
 	if v.Idle {
 		return rest.asIdle()
 	}
@@ -243,14 +215,24 @@ func (x *Index) blocked(pods []*snapshot.Pod) bool {
 	return false
 }
 
+// breaksBudget reports whether the eviction of a victim, which may be planned already, exceeds a PodDisruptionBudget.
+func (x *Index) breaksBudget(v *Victim) bool {
+	switch {
+	case !v.hasBudget:
+		return false
+	case x.IsEvicted(v.Pods[0]):
+		return slices.ContainsFunc(v.Pods, x.ExceedsBudget)
+	}
+	return x.blocked(v.Pods)
+}
+
 // mark records the pods of a victim as evicted, or takes that back if sign is -1.
 func (x *Index) mark(v *Victim, sign int) {
 	if x.evicted == nil {
 		x.OfGang, x.evicted, x.disruptions = map[snapshot.GangID]int{}, map[*snapshot.Pod]bool{}, map[string]int{}
-		x.gone = map[string]int{}
 	}
 	if sign < 0 {
-		x.setGone(v.Gang.Queue, 0)
+		x.setGone(x.byQueue[v.Gang.Queue], 0)
 	}
 	count := func(sign int) {
 		x.Evicted += sign * len(v.Pods)

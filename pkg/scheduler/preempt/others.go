@@ -68,10 +68,12 @@ func (c Cluster) VictimsOn(n *snapshot.Node, isCheap func(*snapshot.Pod) bool) (
 			continue
 		}
 		k := slices.IndexFunc(all, func(v *Victim) bool {
-			isSmall := len(v.nodes) == 1 && (!v.Whole || len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == "")
+			isPlainPod := len(v.Pods) == 1 && v.Gang.Ray.Cluster.UID == ""
+			isSmall := len(v.nodes) == 1 && (!v.Whole || isPlainPod)
 			return slices.Contains(v.Pods, p) && (isSmall || isCheap(p))
 		})
-		if k < 0 || p.Terminating || p.BlocksNodeRemoval != "" || staysInPlace(all[k]) || !c.comesBack(all[k]) {
+		canMove := k >= 0 && !staysInPlace(all[k]) && c.comesBack(all[k])
+		if !canMove || p.Terminating || p.BlocksNodeRemoval != "" {
 			return nil
 		}
 		if !slices.Contains(victims, all[k]) {

@@ -107,9 +107,9 @@ func (s *search) isWithinGPUQuota(ancestor *queue.Queue) bool {
 }
 
 // mayReclaimAny reports whether it is worth looking at the victims of another queue.
-func (s *search) mayReclaimAny(name string) bool {
-	mayBlockGPUs := s.Nodes.GPUsFreeSoon > 0 && s.index.withoutGPUs[name] > 0
-	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(name, s.Request)
+func (s *search) mayReclaimAny(q *queueVictims) bool {
+	mayBlockGPUs := s.Nodes.GPUsFreeSoon > 0 && q.withoutGPUs > 0
+	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request)
 }
 
 // hasNewLimit reports whether a queue has just got a limit below what it uses. That lowers its fair share too, but it may be a mistake.

@@ -36,15 +36,8 @@ func staysInPlace(v *Victim) bool { return v.Gang.LacksQuota || v.Gang.Adopted }
 // comesBack reports whether the pods of a victim will be created again after their eviction, and may start then.
 func (c Cluster) comesBack(v *Victim) bool {
 	g := v.Gang
-	switch {
-	case g.End != nil || c.IsAdmitted != nil && !c.IsAdmitted(g):
-		return false
-	case slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
-		return false
-	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
-	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
-		return false
-	case slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Irreplaceable }):
+	isAdmitted := c.IsAdmitted == nil || c.IsAdmitted(g)
+	if !isAdmitted || !isReplaced(v) {
 		return false
 	}
 	defer c.Journal.Rollback(c.Journal.Checkpoint())
@@ -52,6 +45,19 @@ func (c Cluster) comesBack(v *Victim) bool {
 		c.Queues.Use(g, v.Request.Times(-1), snapshot.Resources{})
 	}
 	return c.Queues.Exceeded(g, v.Request, queue.Allocated) == nil
+}
+
+// isReplaced reports whether the pods of a victim will be created again after their eviction.
+func isReplaced(v *Victim) bool {
+	switch g := v.Gang; {
+	case g.End != nil || slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
+		return false
+	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
+		return true
+	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
+		return false
+	}
+	return !slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Irreplaceable })
 }
 
 // placeVictims places all victims on the capacity that the preemptor leaves. Some of their pods may return to the nodes that they are on

@@ -1,10 +1,7 @@
 package preempt
 
 import (
-	"iter"
-	"math"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -88,6 +85,13 @@ type search struct {
 	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
+	keepsBudgets    bool // PodDisruptionBudgets hold even if they have timed out.
+	mayBreakBudgets bool // Such a budget was in the way.
+
+	lowestPriorities map[*queueVictims]int64 // See priorityOf.
+	largest          *snapshot.Pod           // This is the largest pod of the preemptor. It is nil until it is needed.
+	priced           []pricedVictim          // cheapestFirst reuses this memory.
+
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
 
 	mayStopWork   bool // This is what mayStopAnyWork returned when the search began.
@@ -120,15 +124,6 @@ func (s *search) byNode() *victimLists {
 	return &s.index.byNode
 }
 
-// candidates returns the victims of a queue that the current round has to look at.
-func (s *search) candidates(queue string) []*Victim {
-	all := s.index.candidates(queue)
-	if s.round == onlyUnused {
-		return all[:sort.Search(len(all), func(k int) bool { return !all[k].IsUnused() })]
-	}
-	return all
-}
-
 // MaxDisruption limits the GPUs that are evicted to this multiple of the GPUs that the preemptor needs. The limit does not apply if the
 // preemptor stays within its quota, if the victims are lower-priority work in its own queue, or if it has waited for their
 // reclaimTimeout. It always applies to relocations.
@@ -146,31 +141,48 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 		return nil, nil, nil
 	}
 	s := new(c.newSearch(p))
-	search := p.Search
+	s.keepsBudgets = true
+	ok, err := s.run()
+	if !ok && err == nil && s.mayBreakBudgets { // A budget is broken only if there is no other way.
+		*s = c.newSearch(p)
+		ok, err = s.run()
+	}
+	switch {
+	case !ok:
+		return nil, s.obstacle(p), err
+	case len(s.victims) == 0:
+		return nil, nil, nil
+	}
+	return s.victims, s.protected, nil
+}
+
+// run reports whether the preemptor's pods can be placed. It keeps its changes only if that takes victims.
+func (s *search) run() (ok bool, err error) {
+	search := s.Search
 	s.mayStopWork, s.Search.Suppliers, search.Finish = s.mayStopAnyWork(), nil, s.finish
-	if c.HasUnused() && !s.moves() {
+	if s.HasUnused() && !s.moves() {
 		search.Suppliers = append([]placement.Supplier{supplier{search: s, ofUnused: true}}, search.Suppliers...)
 	}
 	if s.mayStopWork {
 		search.Suppliers = append(slices.Clip(search.Suppliers), supplier{search: s})
 	}
-	for checkpoint := c.Journal.Checkpoint(); ; s.hasRegrets = false {
-		ok := s.moves() || s.evictForLimits()
+	for checkpoint := s.Journal.Checkpoint(); ; s.hasRegrets = false {
+		ok = s.moves() || s.evictForLimits()
 		forLimits := s.victims
 		if ok {
-			ok, err = c.Nodes.Place(p.Pods, search)
+			ok, err = s.Nodes.Place(s.Pods, search)
 		}
-		if ok && len(s.victims) > 0 {
-			return s.victims, s.protected, nil
+		if !ok || len(s.victims) == 0 {
+			s.Journal.Rollback(checkpoint)
 		}
-		c.Journal.Rollback(checkpoint)
-		if ok {
-			return nil, nil, nil
+		if ok || err != nil || len(forLimits) == 0 {
+			return ok, err
 		}
 		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
-		mayRegret := len(forLimits) > 0 && (s.hasRegrets || !forLimits[0].Whole && forLimits[0].Gang.Queue != p.Gang.Queue)
-		if err != nil || !mayRegret || len(s.passedOver) == maxSets || c.Nodes.IsOverBudget() {
-			return nil, s.obstacle(p), err
+		isReclaimedPart := !forLimits[0].Whole && forLimits[0].Gang.Queue != s.Gang.Queue
+		mayRegret := s.hasRegrets || isReclaimedPart
+		if !mayRegret || len(s.passedOver) == maxSets || s.Nodes.IsOverBudget() {
+			return false, nil
 		}
 		s.passedOver = append(s.passedOver, forLimits[0])
 	}
@@ -251,13 +263,12 @@ func (s *search) evictForLimits() bool {
 // the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
 func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	helps := func(v *Victim) bool {
-		counts := !exceeded.Quota || v.Gang.NonPreemptible
-		return counts && exceeded.Resource.Of(v.Request) > 0 && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue) &&
-			!slices.ContainsFunc(s.passedOver, v.isSame)
+		counts := (!exceeded.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
+		return counts && exceeded.Resource.Of(v.Request) > 0 && !slices.ContainsFunc(s.passedOver, v.isSame)
 	}
 	for range s.rounds {
 		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
-			if victim := s.cheapest(contested, helps); victim != nil {
+			if victim := s.cheapest(func(v *Victim) bool { return helps(v) && s.mayEvict(v, contested) }); victim != nil {
 				return victim
 			}
 		}
@@ -277,202 +288,6 @@ func (s *search) rounds(yield func(round) bool) {
 	if s.mayStopWork && begin(onlyBorrowers) && s.hasSparedSome {
 		begin(allTeams)
 	}
-}
-
-// cheapest returns the allowed victim whose eviction loses least, or nil if there is none.
-func (s *search) cheapest(contested snapshot.Resources, accept func(*Victim) bool) (best *Victim) {
-	if v := s.index.first(); v != nil && !v.Idle && accept(v) && s.mayEvict(v, contested) { // This saves checking a victim in each queue.
-		s.Nodes.Evaluated += int64(len(s.index.byQueue.names))
-		return v
-	}
-	for _, q := range s.index.byQueue.names {
-		for _, v := range s.candidates(q) {
-			if best != nil && v.cost.compare(best.cost) >= 0 {
-				break
-			}
-			s.Nodes.Evaluated++
-			isUnused := v.IsUnused()
-			v = s.remaining(v)
-			if v != nil && accept(v) && s.mayEvict(v, contested) {
-				best = v
-				break
-			}
-			if !isUnused && !s.moves() && q != s.Gang.Queue && !s.mayReclaimAny(q) {
-				break
-			}
-		}
-	}
-	return best
-}
-
-// supplier offers either the unused victims of a search or the others to the placement. That way, nodes are bought after the unused
-// victims have gone, and before any work is stopped.
-type supplier struct {
-	*search
-	ofUnused bool
-}
-
-// Options implements placement.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
-// capacity of several on one node. The last resort is to evict its rivals from a whole domain.
-func (s supplier) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[placement.Option] {
-	return func(yield func(placement.Option) bool) {
-		p := needyPod{pods[0], in}
-		for r := range s.rounds {
-			if (r == onlyUnused) != s.ofUnused {
-				continue
-			}
-			if !s.yieldOnOneNode(p, yield) || !s.yieldClearedDomains(p, yield) {
-				return
-			}
-		}
-	}
-}
-
-// yieldOnOneNode yields the options that evict from the node which the pod then gets. It returns false as soon as yield does.
-func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) bool {
-	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.singleVictims, s.victimSets, s.conflictingVictims} {
-		for victims, err := range find(p) {
-			evict := func() (bool, error) {
-				for _, v := range victims {
-					s.evict(v)
-				}
-				return err == nil, err
-			}
-			// In the last round, a later option may come from a team that was above its quota before this search began.
-			mayCostMore := s.round == allTeams || (len(victims) == 1 && s.hasCheapNeighbors(victims[0]))
-			if !yield(placement.Option{Apply: evict, MayCostMore: mayCostMore}) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-// hasCheapNeighbors reports whether several elastic workers, or unused victims with smaller ones, may make the same room as a victim.
-func (s *search) hasCheapNeighbors(v *Victim) bool {
-	if v.cost.state == active && s.index.unusedWithGPUs > 0 {
-		return true
-	}
-	return v.Whole && v.cost.state != finished && slices.ContainsFunc(v.nodes, func(node string) bool {
-		return slices.ContainsFunc(s.index.byNode.of[node], func(o *Victim) bool { return !o.Whole })
-	})
-}
-
-// needyPod is a pod that needs room within the domains that a placement has chosen.
-type needyPod struct {
-	*snapshot.Pod
-	in *placement.Search
-}
-
-// Room implements placement.Supplier. It counts all pods that the preemptor might evict, judging only by queues and priorities.
-func (s supplier) Room(n *placement.Node) (room snapshot.Resources) {
-	for _, v := range s.index.byNode.of[n.Name] {
-		if !s.counts(v) {
-			continue
-		}
-		for _, p := range n.Pods {
-			isPart := p.Gang == v.Gang.ID && (v.Whole || slices.Contains(v.Pods, p))
-			if isPart && !p.Terminating && !s.index.IsEvicted(p) {
-				room = room.Add(p.Request)
-			}
-		}
-	}
-	return room
-}
-
-// counts reports whether Room counts the pods of a victim. Elastic pods count as a part of their gang, unless only they are idle.
-func (s supplier) counts(v *Victim) bool {
-	switch {
-	case s.moves():
-		return v.Whole
-	case v.IsUnused() != s.ofUnused:
-		return false
-	case v.IsUnused():
-		parts := s.index.ByGang[v.Gang.ID]
-		last := parts[len(parts)-1]
-		return v.Whole || !last.Whole || !last.Idle
-	}
-	return v.Whole && (v.Gang.Queue != s.Gang.Queue || v.Gang.Priority < s.Gang.Priority)
-}
-
-// HasRegrets implements placement.Supplier.
-func (s *search) HasRegrets() bool { return s.hasRegrets }
-
-// Prospects implements placement.Supplier. An eviction adds no nodes.
-func (*search) Prospects() []placement.Prospect { return nil }
-
-// Cost implements placement.Supplier. Sets of victims are compared by the worst kind of victim that they have, and then by
-// the work that they lose, so that one large gang does not count for less than a few small ones.
-func (s supplier) Cost() []int64 {
-	all, withinQuota, busy, work := cost{queuePriority: math.MinInt}, int64(0), 0, int64(0)
-	for _, v := range s.victims {
-		if v.IsUnused() != s.ofUnused {
-			continue
-		}
-		all, busy = all.plus(v.cost), max(busy, v.cost.busy)
-		if own := s.Queues.Of(v.Gang.Queue); v.Gang.Queue != s.Gang.Queue && !v.IsUnused() &&
-			s.isWithinQuota(v, own) {
-			withinQuota++
-		}
-		for _, p := range v.Pods {
-			lost, _ := s.lossOf(v.Gang, p)
-			work += p.Request.MilliGPU * int64((restartTime + lost).Seconds())
-		}
-	}
-	return []int64{
-		withinQuota, int64(all.state), int64(all.highPriority), int64(all.overRestarts),
-		int64(min(all.whole, 1)), int64(busy), int64(all.queuePriority),
-		work, int64(all.whole), all.milliCPU, all.priority, int64(all.restarts),
-	}
-}
-
-// isWithinQuota reports whether the quota of its own team covered a victim when the decision began.
-func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
-	if !hasGPUs(v.Gang) && s.Request.MilliGPU > 0 && team.Quota.MilliCPU == snapshot.Unlimited {
-		return false
-	}
-	resource := v.Gang.Allocated.Dominant()
-	return resource.Of(team.Occupied) <= team.Quota.Of(resource)
-}
-
-// singleVictims yields victims that make room for a pod by themselves, the cheapest first.
-func (s *search) singleVictims(p needyPod) iter.Seq2[[]*Victim, error] {
-	return func(yield func([]*Victim, error) bool) {
-		// The sets for each node are faster if they already exist, or if the domain is small. A thorough search cannot rely on them
-		// alone, because each node has only one set.
-		if (s.sets[s.round].areFor(p) || p.Requirement() != nil) && !p.in.IsThorough() {
-			return
-		}
-		for tried := []*Victim(nil); len(tried) < maxSets; {
-			one := s.cheapest(p.Request, func(v *Victim) bool {
-				return !slices.ContainsFunc(tried, v.isSame) && slices.ContainsFunc(v.nodes, func(node string) bool {
-					n := s.Nodes.ByName[node]
-					return s.suffices(p, n, v) && s.allowedOn(p, n)(v)
-				})
-			})
-			if one == nil || !yield([]*Victim{one}, nil) {
-				return
-			}
-			tried = append(tried, one)
-		}
-	}
-}
-
-// suffices reports whether a pod has enough capacity on a node when some victims have gone. A node that the search does not accept
-// never suffices. The pod may lack nothing there, and would then contest every resource, and evict for the sake of other pods.
-func (s *search) suffices(p needyPod, n *placement.Node, victims ...*Victim) bool {
-	if n == nil || p.in.Accept != nil && !p.in.Accept(n) || s.Nodes.Excludes(p.Pod, n, p.in) {
-		return false
-	}
-	vacated := n.Vacated()
-	for _, v := range victims {
-		for _, victim := range v.Pods {
-			if victim.Node == n.Name {
-				vacated.Leave(victim)
-			}
-		}
-	}
-	return vacated.Suffices(p.Pod)
 }
 
 // evict plans the eviction of a victim.

@@ -3,7 +3,6 @@ package preempt
 import (
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -23,7 +22,7 @@ type victimSet struct {
 }
 
 func compareSets(a, b victimSet) int {
-	return cmp.Or(a.cost.compare(b.cost), cmp.Compare(a.node, b.node))
+	return cmp.Or(a.cost.compare(&b.cost), cmp.Compare(a.node, b.node))
 }
 
 // nodeSets caches the victim set of each node for equal pods, so that a large gang does not search the whole cluster for every pod.
@@ -63,7 +62,8 @@ func (s *search) victimSets(p needyPod) iter.Seq2[[]*Victim, error] {
 				sets.replace(set)
 				continue
 			}
-			if k++; !yield(set.victims, nil) {
+			k++
+			if !yield(set.victims, nil) {
 				return
 			}
 		}
@@ -157,9 +157,9 @@ func (s *search) firstSufficient(node string, allowed func(*Victim) bool, enough
 // addUntilEnough makes one attempt for firstSufficient. inTheWay is a victim that may have used up the right to a larger one.
 func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) (set victimSet, inTheWay *Victim) {
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
-	set = victimSet{node: node, cost: cost{queuePriority: math.MinInt}}
+	set = victimSet{node: node, cost: noCost}
 	var chosen []*Victim
-	for _, v := range s.byNode().of[node] {
+	for _, v := range s.cheapestFirst(s.byNode().of[node]) {
 		s.Nodes.Evaluated++
 		v = s.remaining(v)
 		if v == nil || overlaps(chosen, v) {
@@ -170,7 +170,7 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 			continue
 		}
 		with := append(slices.Clip(chosen), v)
-		if s.index.blocked(s.guardedPods(with)) {
+		if v.hasBudget && !s.budgetsAllowAll(with) {
 			continue
 		}
 		if enough(with) {
@@ -181,7 +181,7 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 		s.charge(v) // Without this victim, its queue may be within its quota.
 	}
 	for _, v := range set.victims {
-		set.cost = set.cost.plus(v.cost)
+		set.cost.add(s.costOf(v))
 	}
 	return set, inTheWay
 }
@@ -197,17 +197,30 @@ func (s *search) smallerThan(v *Victim, victims []*Victim) *Victim {
 	return nil
 }
 
-// withoutUnneeded drops victims that the later ones make unnecessary. The smallest victims come first.
+// withoutUnneeded drops victims that the later ones make unnecessary. It tries the most expensive ones first.
 func withoutUnneeded(victims []*Victim, enough func([]*Victim) bool) []*Victim {
-	for k := 0; k < len(victims) && len(victims) > 1; {
-		without := slices.Delete(slices.Clone(victims), k, k+1)
-		if enough(without) {
+	for k := len(victims) - 2; k >= 0; k-- {
+		if without := slices.Delete(slices.Clone(victims), k, k+1); enough(without) {
 			victims = without
-		} else {
-			k++
 		}
 	}
 	return victims
+}
+
+// budgetsAllowAll is like budgetsAllow for victims that are each allowed by themselves.
+func (s *search) budgetsAllowAll(victims []*Victim) bool {
+	var pods []*snapshot.Pod
+	for _, v := range victims {
+		pods = append(pods, v.Pods...)
+	}
+	switch {
+	case !s.index.blocked(pods):
+		return true
+	case s.index.blocked(s.guardedPods(victims)):
+		return false
+	}
+	s.mayBreakBudgets = true
+	return !s.keepsBudgets
 }
 
 // guardedPods returns the pods of victims that PodDisruptionBudgets still protect from the preemptor.

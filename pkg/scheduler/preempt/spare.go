@@ -48,7 +48,7 @@ func (c Cluster) unmark(v *Victim) {
 // spareUnneeded takes back the evictions that the preemptor can do without, starting with the victims that lose most.
 func (s *search) spareUnneeded() error {
 	unused := s.unusedOnVacatedNodes()
-	for _, v := range slices.SortedStableFunc(slices.Values(s.victims), func(a, b *Victim) int { return compareVictims(b, a) }) {
+	for _, v := range slices.Backward(s.cheapestFirst(s.victims)) {
 		mayRearrange := len(s.Pods) > 1 && len(s.Pods) <= maxRearranged && v.Request.MilliGPU <= s.Nodes.GPUsFreeSoon
 		stopsAnyway := !v.Whole && slices.ContainsFunc(s.victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
 		if stopsAnyway || (!mayRearrange && !v.Request.FitsIn(unused)) {

@@ -7,11 +7,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A victim is unused if its gang has finished, or if the idle policy of its queue has released it. It loses nothing, so it gives way
-// whatever the queues and priorities are.
+// A victim is unused if its gang has finished and is abandoned, or if the idle policy of its queue has released it. It loses nothing, so
+// it gives way whatever the queues and priorities are.
 
 // IsUnused reports whether the victim has finished, or gives way because it is idle.
-func (v *Victim) IsUnused() bool { return v.Idle || v.Gang.End != nil }
+func (v *Victim) IsUnused() bool { return v.cost[state] != active }
 
 // HasUnused reports whether the decision began with any unused victims.
 func (c Cluster) HasUnused() bool { return len(c.Victims.unused.names) > 0 }
@@ -20,7 +20,7 @@ func (c Cluster) HasUnused() bool { return len(c.Victims.unused.names) > 0 }
 // That covers the elastic workers that capmgr resizes, and the whole gang if its owner can and may be suspended. The policy of the queue
 // applies to non-preemptible gangs too. ReleaseIdle must be called before anything is evicted.
 func (c Cluster) ReleaseIdle(g *gang.Info, maySuspend bool) {
-	if len(g.Running) == 0 || (g.End != nil && !g.NonPreemptible) {
+	if len(g.Running) == 0 || (g.IsAbandoned() && !g.NonPreemptible) {
 		return
 	}
 	resizes := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !c.Now.Before(g.Ray.FieldConflictUntil)
@@ -32,7 +32,7 @@ func (c Cluster) ReleaseIdle(g *gang.Info, maySuspend bool) {
 	}
 	var victims []*Victim
 	for _, v := range partsOf(g) {
-		v.cost.queuePriority = c.Queues.Of(g.Queue).Priority
+		v.cost[queuePriority] = int64(c.Queues.Of(g.Queue).Priority)
 		if canStop(v) {
 			victims = append(victims, v.asIdle())
 		} else if !g.NonPreemptible {
@@ -47,7 +47,8 @@ func (c Cluster) ReleaseIdle(g *gang.Info, maySuspend bool) {
 // asIdle returns a victim with the same pods that gives way because of the idle policy.
 func (v *Victim) asIdle() *Victim {
 	idle := *v
-	idle.Idle, idle.cost.state = true, released
+	idle.Idle = true
+	idle.cost[state], idle.cost[priority] = released, noCost[priority]
 	if !v.Gang.NonPreemptible {
 		idle.ordinary = v
 	}

@@ -1,0 +1,126 @@
+package preempt
+
+import (
+	"iter"
+	"slices"
+	"sort"
+)
+
+// This file finds victims in the order of their cost, which usually saves looking at every node.
+
+// candidates returns the victims of a queue that the current round has to look at, the cheapest first.
+func (s *search) candidates(q *queueVictims) []*Victim {
+	if s.round == onlyUnused && q.unused == 0 {
+		return nil
+	}
+	all := s.index.candidates(q, s.Now)
+	if s.round == onlyUnused {
+		return all[:sort.Search(len(all), func(k int) bool { return !all[k].IsUnused() })]
+	}
+	return all
+}
+
+// cheapest returns the accepted victim that costs least, or nil if there is none. accept has to check the right to evict it.
+func (s *search) cheapest(accept func(*Victim) bool) (best *Victim) {
+	var least cost
+	isEntitled := s.isEntitled()
+	for _, q := range s.index.queues {
+		needsShare := !s.moves() && q.name != s.Gang.Queue
+		if needsShare && !isEntitled && q.unused == 0 {
+			continue
+		}
+		for _, v := range s.candidates(q) {
+			if bound := s.leastCostOf(v, q); best != nil && bound.compare(&least) >= 0 {
+				break
+			}
+			s.Nodes.Evaluated++
+			if needsShare && !v.IsUnused() {
+				if !s.mayReclaimAny(q) {
+					s.noteRefusal(v)
+					break
+				}
+				needsShare = false
+			}
+			if v = s.remaining(v); v != nil && accept(v) {
+				if c := s.costOf(v); best == nil || c.compare(&least) < 0 {
+					best, least = v, c
+				}
+			}
+		}
+	}
+	return best
+}
+
+// cheapVictims yields victims that make room for a pod by themselves, the cheapest first. Sets of smaller victims come before them if they
+// cost less.
+func (s *search) cheapVictims(p needyPod) iter.Seq2[[]*Victim, error] {
+	return func(yield func([]*Victim, error) bool) {
+		// The sets for each node are faster if they already exist, or if the domain is small. A thorough search cannot rely on them
+		// alone, because each node has only one set.
+		if (s.sets[s.round].areFor(p) || p.Requirement() != nil) && !p.in.IsThorough() {
+			return
+		}
+		for tried := []*Victim(nil); len(tried) < maxSets; {
+			one, refused := s.cheapestSufficient(p, tried)
+			if one == nil {
+				return
+			}
+			if len(tried) == 0 {
+				if set := s.cheaperSet(p, one, refused); set != nil && !yield(set, nil) {
+					return
+				}
+			}
+			if !yield([]*Victim{one}, nil) {
+				return
+			}
+			tried = append(tried, one)
+		}
+	}
+}
+
+// cheapestSufficient returns the cheapest victim that is enough for a pod and has not been tried, and the victims that it passed on the way.
+func (s *search) cheapestSufficient(p needyPod, tried []*Victim) (one *Victim, refused []*Victim) {
+	one = s.cheapest(func(v *Victim) bool {
+		isEnough := !slices.ContainsFunc(tried, v.isSame) && slices.ContainsFunc(v.nodes, func(node string) bool {
+			n := s.Nodes.ByName[node]
+			return s.suffices(p, n, v) && s.allowedOn(p, n)(v)
+		})
+		if !isEnough {
+			refused = append(refused, v)
+		}
+		return isEnough
+	})
+	return one, refused
+}
+
+// cheaperSet returns a set that makes room for a pod and costs less than one victim, or nil if there is none. Each victim of such a set
+// costs less too, so only the nodes with several refused victims can have one.
+func (s *search) cheaperSet(p needyPod, one *Victim, refused []*Victim) []*Victim {
+	best, onNode := victimSet{cost: s.costOf(one)}, map[string]int{}
+	for _, v := range refused {
+		for _, node := range v.nodes {
+			onNode[node]++
+			if onNode[node] != 2 {
+				continue
+			}
+			if set := s.setOn(p, node); len(set.victims) > 1 && compareSets(set, best) < 0 {
+				best = set
+			}
+		}
+	}
+	return best.victims
+}
+
+// hasLargerAlternative reports whether a victim that serves several of the preemptor's pods may cost less than one like v for each. It
+// looks only at the next few victims of the same queue.
+func (s *search) hasLargerAlternative(v *Victim) bool {
+	if len(s.Pods) == 1 || len(s.Pods) > maxRearranged || v.Request.MilliGPU == 0 {
+		return false
+	}
+	next := s.candidates(s.index.byQueue[v.Gang.Queue])
+	return slices.ContainsFunc(next[:min(len(next), maxSets)], func(o *Victim) bool {
+		useful := min(o.Request.MilliGPU, s.Request.MilliGPU)
+		hasEqualRanks := slices.Equal(o.cost[:gpuWork], v.cost[:gpuWork])
+		return hasEqualRanks && useful > v.Request.MilliGPU && o.cost[gpuWork]/useful < int64(v.timeLostAt(s.Now).Seconds())
+	})
+}

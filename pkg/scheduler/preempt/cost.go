@@ -1,0 +1,211 @@
+package preempt
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// cost orders victims, and sets of victims. Its terms are compared in order, and the first difference decides.
+type cost [numTerms]int64
+
+// The ranks come first. Among victims of equal ranks, the lost work decides.
+const (
+	brokenBudgets = iota // This counts the victims that a PodDisruptionBudget would protect.
+	withinQuota          // This counts the victims whose own team borrows nothing.
+	state                // This is finished, released or active.
+	priority             // See search.priorityOf.
+	harm                 // This is shrinks, stops or lastResort.
+	activity             // This is runsNothing, usesNoGPU or works.
+	queuePriority
+	gpuWork // This and cpuWork are the time lost in seconds, multiplied by the victim's request.
+	cpuWork
+	stoppedGangs
+	restarts
+	numTerms
+)
+
+// These are the values of the term state.
+const (
+	finished = iota
+	released // The idle policy of its queue has released the victim.
+	active
+)
+
+// These are the values of the term harm.
+const (
+	shrinks = iota
+	stops
+	lastResort // The gang has reached maxRestarts, or would be non-preemptible if its queue had a quota.
+)
+
+// These are the values of the term activity.
+const (
+	runsNothing = iota // The Ray head reports this.
+	usesNoGPU          // The measurements of its GPUs show this.
+	works
+)
+
+// noCost is the cost of an empty set.
+var noCost = cost{priority: math.MinInt64, queuePriority: math.MinInt64}
+
+func (c *cost) compare(o *cost) int { return slices.Compare(c[:], o[:]) }
+
+// add adds a victim to a set. A set has the worst rank among its victims, so that one large gang does not count for less than a few small
+// ones.
+func (c *cost) add(o cost) {
+	for term := range c {
+		if term >= state && term < gpuWork {
+			c[term] = max(c[term], o[term])
+		} else {
+			c[term] += o[term]
+		}
+	}
+}
+
+// ranksOf returns the terms of a victim's cost that depend neither on the time nor on the preemptor.
+func ranksOf(v *Victim) cost {
+	g := v.Gang
+	c := cost{state: active, priority: int64(g.Priority), activity: activityOf(v)}
+	if v.Whole {
+		c[harm], c[stoppedGangs], c[restarts] = stops, 1, int64(g.Restarts)
+	}
+	wasRestartedOften := g.Restarts >= maxRestarts && c[activity] != runsNothing
+	switch {
+	case g.IsAbandoned():
+		c[state], c[priority] = finished, math.MinInt64
+	case v.Whole && (g.LacksQuota || wasRestartedOften):
+		c[harm] = lastResort
+	}
+	return c
+}
+
+func activityOf(v *Victim) int64 {
+	isIdle, isUnused := v.Gang.Ray.Status != nil && v.Gang.Ray.Status.Fresh, true
+	for _, p := range v.Pods {
+		isIdle = isIdle && p.IsIdleRayNode()
+		isUnused = isUnused && p.GPUUse() == snapshot.NotInUse
+	}
+	switch {
+	case isIdle:
+		return runsNothing
+	case isUnused:
+		return usesNoGPU
+	}
+	return works
+}
+
+// restartPenalty is added to the loss of a gang for each of its earlier restarts when victims are compared. Otherwise, the same gang would
+// be evicted again and again, because each restart makes it the youngest.
+const restartPenalty = 24 * time.Hour
+
+// setWork fills in the work that a victim loses at some time. Victims that lose no time count with one second, so that the smaller one
+// goes first.
+func (c *cost) setWork(v *Victim, now time.Time) {
+	lost := v.timeLostAt(now) + time.Duration(c[restarts])*restartPenalty
+	seconds := max(1, int64(lost/time.Second))
+	c[gpuWork], c[cpuWork] = seconds*v.Request.MilliGPU, seconds*v.Request.MilliCPU
+}
+
+// leastCostOf returns what a victim of a queue costs the preemptor if it breaks no budget.
+func (s *search) leastCostOf(v *Victim, q *queueVictims) cost {
+	c := v.cost
+	c.setWork(v, s.Now)
+	c[priority] = s.priorityOf(v, q)
+	return c
+}
+
+// costOf returns what a victim costs the preemptor.
+func (s *search) costOf(v *Victim) cost {
+	c := s.leastCostOf(v, s.index.byQueue[v.Gang.Queue])
+	if !s.keepsBudgets && s.index.breaksBudget(v) {
+		c[brokenBudgets] = 1
+	}
+	return c
+}
+
+// priorityOf returns how far a victim's priority is above the lowest one that its queue has to offer. Priorities thus order the victims
+// within a queue, but a team cannot shift evictions to other teams by raising all of its priorities.
+func (s *search) priorityOf(v *Victim, q *queueVictims) int64 {
+	switch {
+	case v.IsUnused():
+		return noCost[priority]
+	case q == nil || q.priorities[0] == q.priorities[len(q.priorities)-1]:
+		return 0
+	}
+	lowest, isKnown := s.lowestPriorities[q]
+	if !isKnown {
+		lowest = q.priorities[0]
+		q.sort(s.Now)
+		if k := slices.IndexFunc(q.victims, s.competesWith); k >= 0 {
+			lowest = q.victims[k].cost[priority]
+		}
+		if s.lowestPriorities == nil {
+			s.lowestPriorities = map[*queueVictims]int64{}
+		}
+		s.lowestPriorities[q] = lowest
+	}
+	return v.cost[priority] - lowest
+}
+
+// competesWith reports whether a victim is in use, and has the kind of capacity that the preemptor's largest pod needs.
+func (s *search) competesWith(v *Victim) bool {
+	return !v.IsUnused() && v.frees(s.Request) && slices.ContainsFunc(v.nodes, s.suitsLargestPod)
+}
+
+func (s *search) suitsLargestPod(node string) bool {
+	if s.largest == nil {
+		s.largest = slices.MaxFunc(s.Pods, compareRequests)
+	}
+	n := s.Nodes.ByName[node]
+	return n != nil && s.largest.RequestOn(n.Node).FitsIn(n.Allocatable) && s.Nodes.Suits(s.largest, n.Node)
+}
+
+// pricedVictim is a victim with its cost for one preemptor.
+type pricedVictim struct {
+	victim *Victim
+	cost   cost
+}
+
+// cheapestFirst returns some victims sorted by their cost. It does not change its argument.
+func (s *search) cheapestFirst(victims []*Victim) []*Victim {
+	if len(victims) < 2 {
+		return victims
+	}
+	priced := s.priced[:0]
+	for _, v := range victims {
+		priced = append(priced, pricedVictim{v, s.costOf(v)})
+	}
+	s.priced = priced
+	slices.SortFunc(priced, func(a, b pricedVictim) int {
+		if order := a.cost.compare(&b.cost); order != 0 {
+			return order
+		}
+		return breakTie(a.victim, b.victim)
+	})
+	sorted := make([]*Victim, len(priced))
+	for k := range priced {
+		sorted[k] = priced[k].victim
+	}
+	return sorted
+}
+
+// breakTie orders victims of equal cost. Elastic replicas come before whole gangs, and younger victims before older ones.
+func breakTie(a, b *Victim) int {
+	if order := cmp.Compare(a.cost[stoppedGangs], b.cost[stoppedGangs]); order != 0 {
+		return order
+	}
+	if !a.Whole && a.Pods[0].TaskPriority != b.Pods[0].TaskPriority {
+		return cmp.Compare(a.Pods[0].TaskPriority, b.Pods[0].TaskPriority)
+	}
+	if order := b.Started.Compare(a.Started); order != 0 {
+		return order
+	}
+	if a.Gang != b.Gang {
+		return cmp.Compare(a.Gang.ID, b.Gang.ID)
+	}
+	return cmp.Compare(a.Pods[0].UID, b.Pods[0].UID)
+}

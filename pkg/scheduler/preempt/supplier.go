@@ -1,0 +1,146 @@
+package preempt
+
+import (
+	"iter"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// supplier offers either the unused victims of a search or the others to the placement. That way, nodes are bought after the unused
+// victims have gone, and before any work is stopped.
+type supplier struct {
+	*search
+	ofUnused bool
+}
+
+// Options implements placement.Supplier. A pod gets the capacity of one victim if that is enough, and otherwise the
+// capacity of several on one node. The last resort is to evict its rivals from a whole domain.
+func (s supplier) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[placement.Option] {
+	return func(yield func(placement.Option) bool) {
+		p := needyPod{pods[0], in}
+		for r := range s.rounds {
+			if (r == onlyUnused) != s.ofUnused {
+				continue
+			}
+			if !s.yieldOnOneNode(p, yield) || !s.yieldClearedDomains(p, yield) {
+				return
+			}
+		}
+	}
+}
+
+// yieldOnOneNode yields the options that evict from the node which the pod then gets. It returns false as soon as yield does.
+func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) bool {
+	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.cheapVictims, s.victimSets, s.conflictingVictims} {
+		for victims, err := range find(p) {
+			evict := func() (bool, error) {
+				for _, v := range victims {
+					s.evict(v)
+				}
+				return err == nil, err
+			}
+			// In the last round, a later option may come from a team that was above its quota before this search began.
+			mayCostMore := s.round == allTeams || (len(victims) == 1 && s.hasLargerAlternative(victims[0]))
+			if !yield(placement.Option{Apply: evict, MayCostMore: mayCostMore}) {
+				return false
+			}
+		}
+	}
+	return true
+}
+
+// needyPod is a pod that needs room within the domains that a placement has chosen.
+type needyPod struct {
+	*snapshot.Pod
+	in *placement.Search
+}
+
+// Room implements placement.Supplier. It counts all pods that the preemptor might evict, judging only by queues and priorities.
+func (s supplier) Room(n *placement.Node) (room snapshot.Resources) {
+	for _, v := range s.index.byNode.of[n.Name] {
+		if !s.counts(v) {
+			continue
+		}
+		for _, p := range n.Pods {
+			isPart := p.Gang == v.Gang.ID && (v.Whole || slices.Contains(v.Pods, p))
+			if isPart && !p.Terminating && !s.index.IsEvicted(p) {
+				room = room.Add(p.Request)
+			}
+		}
+	}
+	return room
+}
+
+// counts reports whether Room counts the pods of a victim. Elastic pods count as a part of their gang, unless only they are idle.
+func (s supplier) counts(v *Victim) bool {
+	switch {
+	case s.moves():
+		return v.Whole
+	case v.IsUnused() != s.ofUnused:
+		return false
+	case v.IsUnused():
+		parts := s.index.ByGang[v.Gang.ID]
+		last := parts[len(parts)-1]
+		return v.Whole || !last.Whole || !last.Idle
+	}
+	return v.Whole && (v.Gang.Queue != s.Gang.Queue || v.Gang.Priority < s.Gang.Priority)
+}
+
+// HasRegrets implements placement.Supplier.
+func (s *search) HasRegrets() bool { return s.hasRegrets }
+
+// Prospects implements placement.Supplier. An eviction adds no nodes.
+func (*search) Prospects() []placement.Prospect { return nil }
+
+// Cost implements placement.Supplier. A victim counts together with the work that it would evict in turn.
+func (s supplier) Cost() []int64 {
+	all := noCost
+	for _, v := range s.victims {
+		if v.IsUnused() != s.ofUnused {
+			continue
+		}
+		all.add(s.costOf(v))
+		if v.IsUnused() {
+			continue
+		}
+		if v.Gang.Queue != s.Gang.Queue && s.isWithinQuota(v, s.Queues.Of(v.Gang.Queue)) {
+			all[withinQuota]++
+		}
+		if !s.moves() && len(s.victims) <= maxRearranged && s.index.outranksAny(v.Gang) {
+			for _, other := range s.Displaced(v) {
+				all.add(s.costOf(other))
+			}
+		}
+	}
+	return all[:]
+}
+
+// isWithinQuota reports whether the quota of its own team covered a victim when the decision began.
+func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
+	if !hasGPUs(v.Gang) && s.Request.MilliGPU > 0 && team.Quota.MilliCPU == snapshot.Unlimited {
+		return false
+	}
+	resource := v.Gang.Allocated.Dominant()
+	return resource.Of(team.Occupied) <= team.Quota.Of(resource)
+}
+
+// suffices reports whether a pod has enough capacity on a node when some victims have gone. A node that the search does not accept
+// never suffices. The pod may lack nothing there, and would then contest every resource, and evict for the sake of other pods.
+func (s *search) suffices(p needyPod, n *placement.Node, victims ...*Victim) bool {
+	isAccepted := n != nil && (p.in.Accept == nil || p.in.Accept(n))
+	if !isAccepted || s.Nodes.Excludes(p.Pod, n, p.in) {
+		return false
+	}
+	vacated := n.Vacated()
+	for _, v := range victims {
+		for _, victim := range v.Pods {
+			if victim.Node == n.Name {
+				vacated.Leave(victim)
+			}
+		}
+	}
+	return vacated.Suffices(p.Pod)
+}
