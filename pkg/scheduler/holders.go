@@ -64,8 +64,8 @@ func evictedPods(victims []*preempt.Victim) (pods int) {
 }
 
 // holdersInTheWay returns the gangs whose held capacity may improve the result of an item. These are its victims, which it evidently
-// outranks. If the item has found no capacity, they are all holders that it outranks. A gang that only awaits the
-// autoscaler loses no work, so it also gives way before anybody else is evicted.
+// outranks. If the item has found no capacity or needs victims, they are also the other holders that it outranks, because these lose no
+// work.
 func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
 	for _, v := range r.Victims {
 		if o := d.outcomes[v.Gang]; o != nil && !r.Relocated && d.canGiveWay(o) && !slices.Contains(holders, o) {
@@ -76,9 +76,9 @@ func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders [
 	if len(d.holders) == 0 || item.Unit != nil || (!waits && r.Victims == nil) {
 		return holders
 	}
-	mayTakeAny := waits && d.mayStopWork(item)
+	mayTakeAny := d.mayStopWork(item)
 	for _, h := range d.holders {
-		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && d.outranks(item, h.Info) && d.canGiveWay(h) {
+		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && d.outranks(item, h.Info) && d.canGiveWay(h) && !slices.Contains(holders, h) {
 			holders = append(holders, h)
 		}
 	}
@@ -138,6 +138,10 @@ func (d *decision) outranks(item *queue.Item, holder *gang.Info) bool {
 		return item.Gang.OutranksInQueue(holder.Gang)
 	}
 	branch, _ := queue.Branches(own, other)
+	borrowsGPUs := item.Request.MilliGPU > 0 && other.BorrowsGPUs(other.Parent)
+	if borrowsGPUs && own.Guarantees(item.Request, branch.Parent) {
+		return true
+	}
 	_, withinQuota := own.Within(item.Request, branch.Parent)
 	return withinQuota && other.Quota.Exceeded(other.Allocated, item.Request) != snapshot.NumDimensions
 }
