@@ -61,7 +61,7 @@ type CapacityRequestSpec struct {
 	// +kubebuilder:validation:Minimum=1
 	Attempt int32 `json:"attempt"`
 
-	// Nodes are the nodes to launch. capmgr keeps them only if all of them can be launched.
+	// Nodes are the nodes to launch. capmgr reserves them only if all of them can be launched.
 	//
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=64

@@ -198,8 +198,13 @@ type Pricing struct {
 	// 0.72 for a discount of 28 percent. It does not apply to an hourlyPrice that you configure. Default: 1.
 	DiscountFactor *float64 `json:"discountFactor,omitempty"`
 
+	// KarpenterNamespace is the namespace of Karpenter's controller, from whose metrics capmgr reads the prices of your region
+	// and of Spot instances. Only administrators must be able to create pods there. Default: the prices are not read.
+	KarpenterNamespace string `json:"karpenterNamespace,omitempty"`
+
 	// Nodes are the prices that the ledger uses for nodes outside the node groups. The first entry that matches a node
-	// applies. Default: the on-demand price in us-east-1 for EC2 instance types with GPUs, and no cost for other nodes.
+	// applies. Default: Karpenter's price, or else the on-demand price in us-east-1 for EC2 instance types with GPUs,
+	// and no cost for other nodes.
 	Nodes []NodePrice `json:"nodes,omitempty"`
 
 	// ChargeWholeNodes charges the free GPUs of a node to the queues that keep it running, and divides the wait for its

@@ -128,6 +128,9 @@ func (v *validator) pricing(path *field.Path) {
 	if f := v.config.Pricing.DiscountFactor; f != nil && (*f <= 0 || *f > 1) {
 		v.invalid(path.Child("discountFactor"), *f, "must be more than 0 and at most 1, such as 0.72 for a discount of 28 percent; got %g", *f)
 	}
+	if name := v.config.Pricing.KarpenterNamespace; name != "" && len(validation.IsDNS1123Label(name)) > 0 {
+		v.invalid(path.Child("karpenterNamespace"), name, "must be the name of a namespace, such as kube-system; got %q", name)
+	}
 	for i, price := range v.config.Pricing.Nodes {
 		entry := path.Child("nodes").Index(i)
 		if len(price.NodeSelector) == 0 {

@@ -33,8 +33,9 @@ func (v *validator) karpenterGroup(index int, path *field.Path) {
 		return
 	}
 	v.objectName(g.Karpenter.NodePool, path.Child("karpenter", "nodePool"))
-	if t := g.Karpenter.CapacityType; t != "" && t != CapacityTypeOnDemand && t != CapacityTypeSpot {
-		v.invalid(path.Child("karpenter", "capacityType"), t, "must be %s or %s; got %q", CapacityTypeOnDemand, CapacityTypeSpot, t)
+	if t := g.Karpenter.CapacityType; !slices.Contains([]string{"", CapacityTypeOnDemand, CapacityTypeSpot, CapacityTypeReserved}, t) {
+		v.invalid(path.Child("karpenter", "capacityType"), t, "must be %s, %s or %s; got %q",
+			CapacityTypeOnDemand, CapacityTypeSpot, CapacityTypeReserved, t)
 	}
 	if k := slices.IndexFunc(v.config.NodeGroups[:index], g.Overlaps); k >= 0 {
 		v.invalid(path.Child("karpenter"), g.Karpenter.NodePool,

@@ -69,6 +69,8 @@ type LaunchRequest struct {
 	CapacityRequest string
 	// Created is when the CapacityRequest was created. It is zero if that is unknown.
 	Created time.Time
+	// Needs is set only if the provider equips each instance for its pods.
+	Needs Needs
 
 	// CapacityRequestUID identifies the owner of all objects that the provider creates for the launch.
 	CapacityRequestUID string
@@ -78,6 +80,14 @@ type LaunchRequest struct {
 	Registered []string
 	// Pending is true if an earlier call returned a PendingError.
 	Pending bool
+}
+
+// Needs is what the pods of a launch ask of their nodes.
+type Needs struct {
+	// Resources has the names of the resources that any of the pods requests.
+	Resources []string
+	// Labels has the keys of the node labels by which any of the pods selects its node.
+	Labels []string
 }
 
 // Pod is a pod that a launch is for.
@@ -142,6 +152,8 @@ type Reservation struct {
 	Zone string
 	// Available is the number of instances that can be launched once the reservation has started.
 	Available int
+	// Uncounted is true if the provider cannot tell how many instances are available. Available is 0 then.
+	Uncounted bool      `json:",omitempty"`
 	Start     time.Time `json:",omitzero"`
 	// End is zero if the reservation never ends.
 	End time.Time `json:",omitzero"`
@@ -166,6 +178,9 @@ type NodeTemplate struct {
 	Labels map[string]string
 	// Taints are the sorted taints that every node has.
 	Taints []Taint
+
+	// ZoneLabels has the labels that differ between zones, by zone.
+	ZoneLabels map[string]map[string]string `json:",omitempty"`
 
 	// StartupTaints are the keys of the taints that a node has only until it is ready.
 	StartupTaints []string `json:",omitempty"`
@@ -194,6 +209,8 @@ type Instance struct {
 	// Reservation is the ID of the reservation in which the instance runs, if any.
 	Reservation string `json:",omitempty"`
 
+	// Draining is true if a Terminating instance still waits for the drain of its node. It is billed until then.
+	Draining bool `json:",omitempty"`
 	// NotLaunched is true if the instance has only been asked for. It counts against limits, but is not billed yet.
 	NotLaunched bool `json:",omitempty"`
 	// OutdatedAt is the time from which the instance should be replaced, as soon as it runs no work. Zero means never.

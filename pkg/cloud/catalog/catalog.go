@@ -25,6 +25,7 @@ type InstanceType struct {
 	GPUMemory int64
 	// Pods is how many pods can get an address from the Amazon VPC CNI plugin.
 	Pods int64
+	Equipment
 
 	// PricePerHour is the on-demand price of a Linux instance in PriceRegion, in US dollars. It is 0 if it is unknown.
 	PricePerHour float64
@@ -36,7 +37,7 @@ var all = func() (types []InstanceType) {
 		types = append(types, InstanceType{
 			Name: s.name, Arch: "amd64", VCPUs: s.vcpus, Memory: s.memoryGiB << 30,
 			GPUs: s.gpus, GPUModel: gpu.model, GPUMemory: gpu.memoryMiB << 20,
-			Pods: s.pods, PricePerHour: s.price,
+			Pods: s.pods, PricePerHour: s.price, Equipment: equipment[s.name],
 		})
 	}
 	return types

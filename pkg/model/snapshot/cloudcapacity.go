@@ -22,6 +22,11 @@ type LaunchFailure struct {
 	Count               int
 	Requested, Launched int // Requested and Launched count the instances of the most recent launch.
 
+	// Kept is how many of the Launched instances have not been returned.
+	Kept int
+	// RememberedUntil is when the provider stops repeating the refusal. It is zero without ProviderTraits.RefusalMemory.
+	RememberedUntil time.Time
+
 	Said Quotation // This is the error of the last launch.
 }
 
@@ -74,6 +79,7 @@ type CapacityReservation struct {
 	Available int // Available is how many instances can be launched once the reservation has started.
 	Start     time.Time
 	DrainAt   time.Time // DrainAt is when the reservation's nodes are drained. It is zero if they outlive the reservation.
+	Uncounted bool      // Uncounted is true if only a refused launch shows that the reservation is full. Available is a guess then.
 }
 
 // CanUse reports whether the gang may start pods, at the given time, on a node that will be drained at drainAt. It may if it is known to

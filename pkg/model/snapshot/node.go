@@ -17,8 +17,11 @@ type Node struct {
 	Class      string // Class is equal for nodes that no predicate of an ordinary pod can tell apart.
 	Zone       string
 
-	// Price is the configured hourly price of a node outside the node groups. It is 0 if none is configured.
+	// Price is the hourly price of a node outside the node groups, or of a node whose price depends on its zone. It is 0 for other nodes,
+	// and if no price is known.
 	Price Dollars
+	// PriceAssumed is true if Price comes from capmgr's own table.
+	PriceAssumed bool
 
 	Allocatable       Resources
 	MaxPods           int
@@ -46,6 +49,8 @@ type Node struct {
 	// Interruption says why the instance will be terminated soon. It is the cloud's notice, UnhealthyGPUs or Outdated, and is empty if the
 	// instance stays.
 	Interruption string
+	// SparedPods has the UIDs of the pods that stay in spite of the Interruption, because the provider waits for them.
+	SparedPods []string
 
 	// AwaitedUntil is set while a new node still lacks something that its gang needs, such as a label, or while other schedulers have the
 	// first turn on it. At that time the wait ends, and the node becomes usable as it is.
@@ -211,6 +216,8 @@ type NodeGroup struct {
 	MaxIsReserved bool
 	// Price is the hourly price of one node.
 	Price Dollars
+	// PriceAssumed is true if Price comes from capmgr's own table.
+	PriceAssumed bool
 	// PriceUnknown is true if Price is 0 only because no price is known. Cost limits cannot be enforced then.
 	PriceUnknown       bool
 	ScaleDownAfterIdle time.Duration
@@ -234,7 +241,10 @@ type NodeGroup struct {
 	// InterruptedAt is when the cloud last took back a Spot instance of this kind. It is zero unless that was recent.
 	InterruptedAt time.Time
 
-	// Zones is set, and sorted by name, if each purchase chooses its own zone. Zone is empty in that case.
+	// MissingResources has the declared resources that new nodes have lacked, and that the Template therefore lacks too.
+	MissingResources []MissingResource
+
+	// Zones is set, in the order of preference, if each purchase chooses its own zone. Zone is empty in that case.
 	Zones []GroupZone
 	// Reservations holds the group's capacity reservations that have not ended, sorted by ID.
 	Reservations []CapacityReservation
@@ -260,6 +270,12 @@ func (g *NodeGroup) Instance(id string) *Instance {
 	return nil
 }
 
+// MissingResource is a resource that the nodes of a group are not expected to have until a certain time.
+type MissingResource struct {
+	Name  string
+	Until time.Time
+}
+
 // Instance is one machine of a node group, as the cloud reports it.
 type Instance struct {
 	ID       string
@@ -271,6 +287,8 @@ type Instance struct {
 	// OrphanOf names the CapacityRequest for which the instance was launched, if that request no longer exists or does not know about the
 	// instance.
 	OrphanOf string
+	// KeptUntil is set for a booting instance of a partial launch. From then on, it is terminated unless work waits for it.
+	KeptUntil time.Time
 	// Queue is the queue for which the instance was bought. It is empty if that is unknown.
 	Queue string
 	// Reserved is true if the instance runs in a CapacityReservation, which is billed even without it.
@@ -281,7 +299,7 @@ type Instance struct {
 
 // IsGoing reports whether the instance is being terminated or is about to be.
 func (i Instance) IsGoing() bool {
-	return i.State == InstanceTerminating || i.State == InstanceReleasing
+	return i.State == InstanceTerminating || i.State == InstanceReleasing || i.State == InstanceDraining
 }
 
 // InstanceState is where an instance is in its life cycle.
@@ -292,6 +310,7 @@ const (
 	InstancePending     InstanceState = "Pending"     // The instance has been launched, but is not in service yet.
 	InstanceRunning     InstanceState = "Running"     // It is in service, although its node may not have registered.
 	InstanceReleasing   InstanceState = "Releasing"   // It belongs to a failed purchase, and is billed until it is terminated.
+	InstanceDraining    InstanceState = "Draining"    // Its provider drains its node, which may take days. It is billed until then.
 	InstanceTerminating InstanceState = "Terminating" // It is being terminated.
 )
 

@@ -12,6 +12,11 @@ type ProviderTraits struct {
 
 	// DeletesNodesFirst is true if the provider announces the end of an instance by deleting its node.
 	DeletesNodesFirst bool
+	// EquipsForPods is true if an instance gets some of its group's resources only if the launch asks for them.
+	EquipsForPods bool
+	// RefusalMemory is how long the provider repeats a refusal of the cloud without asking the cloud again. Instances that were returned
+	// could not be bought back during that time, so the instances of a partial launch are kept for whoever can use them.
+	RefusalMemory time.Duration
 }
 
 // ProviderLimit is a limit that a provider sets for several node groups together. Each of those groups lists it under the same name.
