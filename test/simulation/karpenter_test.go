@@ -100,6 +100,9 @@ func (n *nodeClaims) Launch(c *fakekarpenter.Claim) (string, error) {
 	return "aws:///" + g.zone + "/" + i.id, nil
 }
 
+// Drain has nothing to wait for, because only NodeClaims with empty nodes or lost instances are deleted.
+func (*nodeClaims) Drain(string) bool { return true }
+
 // Terminate deletes the node, which stays until its instance is gone.
 func (n *nodeClaims) Terminate(providerID string) {
 	i := n.find(providerID)

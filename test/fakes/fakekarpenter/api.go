@@ -32,11 +32,17 @@ type Karpenter struct {
 	objects map[[2]string]*unstructured.Unstructured
 	claims  map[string]*Claim
 	events  []corev1.Event
+
+	unavailableUntil map[Offering]time.Time
+	reservationSizes map[string]int
 }
 
 // New returns a Karpenter without objects. delay returns how long the next step for a NodeClaim takes.
 func New(cloud Cloud, delay func(claim string) time.Duration) *Karpenter {
-	return &Karpenter{cloud: cloud, delay: delay, objects: map[[2]string]*unstructured.Unstructured{}, claims: map[string]*Claim{}}
+	return &Karpenter{
+		cloud: cloud, delay: delay, objects: map[[2]string]*unstructured.Unstructured{}, claims: map[string]*Claim{},
+		unavailableUntil: map[Offering]time.Time{}, reservationSizes: map[string]int{},
+	}
 }
 
 // NodePool returns the manifests of a NodePool without any restrictions, and of its node class with subnets in some zones.

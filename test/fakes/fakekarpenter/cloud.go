@@ -11,6 +11,8 @@ import (
 type SimpleCloud struct {
 	// Refuse returns the error of a launch, or nil to let it succeed. Refuse itself may be nil too.
 	Refuse func(c *Claim) error
+	// BlocksDrains stands for a PodDisruptionBudget, or for a pod that must not be disrupted, on every node.
+	BlocksDrains bool
 
 	launched, terminated map[string]time.Time
 }
@@ -29,6 +31,9 @@ func (s *SimpleCloud) Launch(c *Claim) (string, error) {
 	s.launched[id] = time.Now()
 	return id, nil
 }
+
+// Drain succeeds at once, unless drains are blocked.
+func (s *SimpleCloud) Drain(string) bool { return !s.BlocksDrains }
 
 // Terminate terminates an instance, unless that has begun.
 func (s *SimpleCloud) Terminate(providerID string) {

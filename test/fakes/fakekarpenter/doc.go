@@ -9,7 +9,9 @@
 //   - Each step takes time, so an instance exists before the status of its NodeClaim says so.
 //   - A NodeClaim for which there is no capacity is deleted, and the event with the reason comes later.
 //   - After any other error, the launch is repeated for five minutes.
-//   - A deleted NodeClaim stays until its instance is gone.
+//   - A deleted NodeClaim stays until its instance is gone, and the instance runs until its node is drained.
+//   - As on AWS, a refusal is repeated from memory for three minutes, and without its cause.
+//   - As on AWS, an instance gets a capacity reservation or an EFA only if its NodeClaim asks for that.
 //   - A NodeClaim is deleted if its node does not register within 15 minutes, and when it expires, by default after 30 days.
 //   - The limits of a NodePool do not apply to NodeClaims that others create.
 package fakekarpenter

@@ -16,6 +16,8 @@ import (
 type Cloud interface {
 	// Launch returns the provider ID of a new instance. Its error may wrap ErrInsufficientCapacity.
 	Launch(c *Claim) (providerID string, err error)
+	// Drain evicts the pods of an instance that may be evicted, and reports whether none are left.
+	Drain(providerID string) (done bool)
 	// Terminate begins to terminate an instance. It is called until the instance is gone.
 	Terminate(providerID string)
 	// State says whether an instance exists, and whether it has registered as a node.
@@ -36,10 +38,11 @@ const (
 type Claim struct {
 	*unstructured.Unstructured
 
-	next       time.Time     // next is when the controllers take their next step.
-	pause      time.Duration // pause is the wait after the next failed launch.
-	providerID string        // providerID is known here before it appears in the status.
-	registered bool
+	next        time.Time     // next is when the controllers take their next step.
+	pause       time.Duration // pause is the wait after the next failed launch.
+	providerID  string        // providerID is known here before it appears in the status.
+	registered  bool
+	reservation string
 }
 
 // Required returns the first value that the NodeClaim requires for a label.
@@ -67,6 +70,7 @@ func (k *Karpenter) reconcile(c *Claim) {
 		k.launch(c)
 	case c.providerID != "" && c.text("status", "providerID") == "":
 		c.set(c.providerID, "status", "providerID")
+		c.describeInstance()
 		c.setCondition("Launched", "True", "Launched", "")
 	case c.GetDeletionTimestamp() != nil:
 		k.finalize(c)
@@ -79,7 +83,7 @@ func (k *Karpenter) reconcile(c *Claim) {
 
 func (k *Karpenter) launch(c *Claim) {
 	var err error
-	switch c.providerID, err = k.cloud.Launch(c); {
+	switch c.providerID, err = k.createInstance(c); {
 	case err == nil:
 	case errors.Is(err, ErrInsufficientCapacity):
 		k.events = append(k.events, corev1.Event{
@@ -117,9 +121,14 @@ func (k *Karpenter) watch(c *Claim) {
 	}
 }
 
+// finalize follows pkg/controllers/node/termination/controller.go in sigs.k8s.io/karpenter.
 func (k *Karpenter) finalize(c *Claim) {
 	if c.providerID != "" {
+		if !k.cloud.Drain(c.providerID) {
+			return
+		}
 		k.cloud.Terminate(c.providerID)
+		c.setCondition("InstanceTerminating", "True", "InstanceTerminating", "")
 		if exists, _ := k.cloud.State(c.providerID); exists {
 			return
 		}
