@@ -57,6 +57,9 @@ type Group struct {
 	external *cloud.GroupConfig  // It is set if another autoscaler adds the nodes.
 	tokens   map[string][]string // It has the instance IDs of earlier launches, by client token.
 	bought   int
+
+	isKarpenter      bool
+	unavailableUntil map[string]time.Time // It says for each zone until when Karpenter refuses from memory.
 }
 
 // Instance is a machine of a node group.
@@ -66,6 +69,7 @@ type Instance struct {
 	CapacityRequest string
 	Launched        time.Time
 	Terminating     bool
+	Draining        bool // See cloud.Instance.
 
 	// Node is empty until the node of the instance has registered.
 	Node string
@@ -73,6 +77,8 @@ type Instance struct {
 	Zone string
 	// Reservation is the ID of the reservation in which the instance runs, or empty.
 	Reservation string
+
+	hasEFA bool
 }
 
 // Launch adds instances. It returns the instances of an earlier call with the same token, if there was one.
@@ -186,12 +192,12 @@ func (g *Group) list() cloud.NodeGroup {
 		Quota:          g.Quota,
 		Min:            g.Min,
 		Max:            g.Max,
-		Desired:        len(g.Instances),
+		Desired:        g.desired(),
 		Template:       g.Shape,
 		PricePerHour:   g.PricePerHour,
 		LaunchVersion:  g.LaunchVersion,
 		Zones:          g.Zones,
-		Reservations:   g.withInstances(g.Reservations, -1),
+		Reservations:   g.listReservations(),
 		PlacementGroup: g.PlacementGroup,
 		Limits:         g.Limits,
 	}
@@ -204,11 +210,22 @@ func (g *Group) list() cloud.NodeGroup {
 			Reservation:     i.Reservation,
 			InService:       i.Node != "",
 			Terminating:     i.Terminating,
+			Draining:        i.Draining,
 			Launched:        i.Launched,
 			CapacityRequest: i.CapacityRequest,
 		})
 	}
 	return out
+}
+
+// desired returns the desired size, which a provider lowers as soon as it begins to remove an instance.
+func (g *Group) desired() (n int) {
+	for _, i := range g.Instances {
+		if !i.Terminating {
+			n++
+		}
+	}
+	return n
 }
 
 // Refuses reports whether a zone has no capacity for the group, other than reserved instances.

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -98,6 +99,9 @@ func (g *Group) node(i *Instance) *corev1.Node {
 	storage, err := resource.ParseQuantity(g.Shape.Resources[string(corev1.ResourceEphemeralStorage)])
 	if err == nil { // Other extended resources need a device plugin.
 		n.Status.Allocatable[corev1.ResourceEphemeralStorage] = storage
+	}
+	if adapters, err := resource.ParseQuantity(g.Shape.Resources[catalog.EFAResource]); err == nil && i.hasEFA {
+		n.Status.Allocatable[catalog.EFAResource] = adapters
 	}
 	n.UID = ""
 	n.Spec.ProviderID = i.ProviderID

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
@@ -47,7 +48,9 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 	launches := execute.LaunchInStages(r, s.Probes(), func(parts []v1alpha1.NodeRequest) (outcomes []execute.LaunchOutcome) {
 		for _, n := range parts {
 			g := e.cloud.Groups[n.NodeGroup]
-			ids, err := g.launchIn(cmp.Or(g.Zone, n.Zone), e.cluster.Now, int(n.Count), n.ClientToken, r.Namespace+"/"+r.Name)
+			ids, err := g.launchFor(cloud.LaunchRequest{
+				Zone: cmp.Or(g.Zone, n.Zone), Count: int(n.Count), Token: n.ClientToken, CapacityRequest: r.Namespace + "/" + r.Name,
+			}, e.cluster.Now)
 			failure = errors.Join(failure, err)
 			outcomes = append(outcomes, execute.LaunchOutcome{Request: n, Instances: ids, Err: err})
 		}

@@ -144,6 +144,7 @@ func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 			Launched:        i.Launched,
 			Node:            nodes[i.ProviderID],
 			Terminating:     i.Terminating,
+			Draining:        i.Draining,
 			Zone:            i.Zone,
 			Reservation:     i.Reservation,
 		})

@@ -58,7 +58,7 @@ func newWorld(config *v1alpha1.Config, groups map[string]*Group, start time.Time
 		if groups[c.Name] == nil {
 			return nil, fmt.Errorf("create model: node group %s is missing", c.Name)
 		}
-		groups[c.Name].setExternal(c)
+		groups[c.Name].setProvider(c)
 	}
 	w := &World{Cloud: &Cloud{Groups: groups}, Config: config, Autoscaler: &Autoscaler{BootTime: v1alpha1.DefaultExpectedBootTime}}
 	w.manager = &manager{cloud: w.Cloud, fit: checker}
@@ -81,7 +81,7 @@ func (w *World) Reconfigure(config *v1alpha1.Config, groups map[string]*Group) {
 	for _, c := range config.NodeGroups {
 		g := cmp.Or(w.Groups[c.Name], groups[c.Name])
 		g.Max = max(g.Max, int(*c.MaxNodes))
-		g.setExternal(c)
+		g.setProvider(c)
 		w.Groups[c.Name] = g
 	}
 	w.Config = config

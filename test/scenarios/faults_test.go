@@ -21,7 +21,10 @@ func beginNodeDeletion(s *scenario, args []string) (string, error) {
 		n.DeletionTimestamp = &metav1.Time{Time: s.world.Now}
 		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{Key: "karpenter.sh/disrupted", Effect: corev1.TaintEffectNoSchedule})
 	})
-	return "", errors.Join(err, s.world.ChangeGroup(g.Name, func(g *simulate.Group) { g.Instance("i-" + args[0]).Terminating = true }))
+	return "", errors.Join(err, s.world.ChangeGroup(g.Name, func(g *simulate.Group) {
+		i := g.Instance("i-" + args[0])
+		i.Terminating, i.Draining = true, true
+	}))
 }
 
 func deleteHolders(s *scenario, _ []string) (string, error) { return "", s.world.DeleteGPUHolders() }
