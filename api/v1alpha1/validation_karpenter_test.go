@@ -20,8 +20,8 @@ func TestValidateKarpenterNodeGroups(t *testing.T) {
 			"nodeGroups[0].karpenter.nodePool: required; add the name of the NodePool",
 		},
 		"CapacityType": {
-			header + "nodeGroups: [{name: gpu, provider: karpenter, karpenter: {nodePool: gpu, capacityType: reserved}}]\n",
-			`nodeGroups[0].karpenter.capacityType: must be on-demand or spot; got "reserved"`,
+			header + "nodeGroups: [{name: gpu, provider: karpenter, karpenter: {nodePool: gpu, capacityType: cheap}}]\n",
+			`nodeGroups[0].karpenter.capacityType: must be on-demand, spot or reserved; got "cheap"`,
 		},
 		"NodesWithoutInstanceType": {
 			pool + "  minNodes: 1\n  maxNodes: 4\n",

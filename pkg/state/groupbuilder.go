@@ -146,7 +146,7 @@ func (b *groupBuilder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGrou
 	if g.Zone != "" {
 		return
 	}
-	for _, zone := range observed.Zones {
+	for _, zone := range reservedZonesFirst(observed) {
 		in := *g
 		in.Zone = zone
 		template := b.newTemplate(&in, config, observed, b.observedTemplate(g.Name, observed.LaunchVersion))
@@ -157,6 +157,19 @@ func (b *groupBuilder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGrou
 			LaunchFailures: b.launchFailuresOf(&in),
 		})
 	}
+}
+
+// reservedZonesFirst returns the zones of a group, beginning with those in which a launch may turn out to be paid for already.
+func reservedZonesFirst(g cloud.NodeGroup) []string {
+	var reserved, others []string
+	for _, zone := range g.Zones {
+		if slices.ContainsFunc(g.Reservations, func(r cloud.Reservation) bool { return r.Uncounted && r.Zone == zone }) {
+			reserved = append(reserved, zone)
+		} else {
+			others = append(others, zone)
+		}
+	}
+	return append(reserved, others...)
 }
 
 func (b *groupBuilder) instanceState(i cloud.Instance) snapshot.InstanceState {
@@ -235,11 +248,15 @@ func (b *groupBuilder) setReservations(g *snapshot.NodeGroup, observed cloud.Nod
 		if !r.End.IsZero() && !b.snapshot.Now.Before(r.End) {
 			continue
 		}
+		if r.Uncounted && g.OnlyReserved() { // Such a group cannot launch billed instances, so it is safe to ask for too many.
+			r.Available = g.Max
+		}
 		g.Reservations = append(g.Reservations,
 			snapshot.CapacityReservation{
 				ID:        r.ID,
 				Zone:      r.Zone,
 				Available: r.Available,
+				Uncounted: r.Uncounted,
 				Start:     r.Start,
 				DrainAt:   drainBefore(r.ReclaimAt),
 			})

@@ -58,6 +58,7 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 type gpuPool struct {
 	name     string
 	families []string
+	groups   []cloud.NodeGroup
 	// cheapest is the node group of its cheapest instance type.
 	cheapest cloud.NodeGroup
 	// obstacle says why the NodePool can launch no GPU nodes. It is empty if it can.
@@ -67,7 +68,13 @@ type gpuPool struct {
 // configureNodePools prints a configuration for the named NodePools that can launch GPU nodes, followed by the next steps.
 func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Provider, names []string) error {
 	var pools []gpuPool
+	var groups []cloud.NodeGroup
 	var notes []string
+	note := func(pool string, findings []doctor.Finding) {
+		for _, f := range findings {
+			notes = append(notes, fmt.Sprintf("NodePool %s %s.\n  %s", pool, f.Message, f.Remedy))
+		}
+	}
 	for _, name := range names {
 		pool, err := readGPUPool(ctx, provider, name)
 		switch {
@@ -76,11 +83,12 @@ func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Pro
 		case pool.obstacle != "":
 			notes = append(notes, "NodePool "+name+" is skipped, because it "+pool.obstacle+".")
 		default:
-			pools = append(pools, pool)
-			for _, f := range doctor.CheckNodePool(name, pool.cheapest) {
-				notes = append(notes, fmt.Sprintf("NodePool %s %s.\n  %s", name, f.Message, f.Remedy))
-			}
+			pools, groups = append(pools, pool), append(groups, pool.groups...)
+			note(name, doctor.CheckNodePool(name, pool.cheapest))
 		}
+	}
+	for _, name := range names { // A NodePool may have been skipped because it has nothing but a Capacity Block.
+		note(name, doctor.CheckReservations(ctx, provider, name, groups))
 	}
 	fmt.Fprintf(o.notes, "The cluster has %s. The configuration has %d of them.\n", plan.Count(len(names), "NodePool"), len(pools))
 	for _, note := range notes {
@@ -114,7 +122,7 @@ func readGPUPool(ctx context.Context, provider *karpenter.Provider, name string)
 	if err != nil {
 		return gpuPool{}, err
 	}
-	pool := gpuPool{name: name, obstacle: "allows none of the GPU instance types that capmgr knows"}
+	pool := gpuPool{name: name, groups: groups, obstacle: "allows none of the GPU instance types that capmgr knows"}
 	var usable []cloud.NodeGroup
 	for _, g := range groups {
 		if obstacle := karpenter.Obstacle(g); obstacle != "" {
@@ -124,7 +132,7 @@ func readGPUPool(ctx context.Context, provider *karpenter.Provider, name string)
 		usable, pool.families = append(usable, g), append(pool.families, catalog.Family(g.InstanceType))
 	}
 	if len(usable) > 0 {
-		pool.obstacle, pool.families = "", slices.Compact(pool.families)
+		pool.obstacle, pool.families = "", slices.Compact(slices.Sorted(slices.Values(pool.families)))
 		pool.cheapest = slices.MinFunc(usable, func(a, b cloud.NodeGroup) int { return cmp.Compare(a.PricePerHour, b.PricePerHour) })
 	}
 	return pool, nil

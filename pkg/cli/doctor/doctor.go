@@ -13,6 +13,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
+	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 )
 
 // API is the part of a client that the checks need.
@@ -29,7 +30,7 @@ type Doctor struct {
 	// InspectGroups reads the settings of Auto Scaling groups.
 	InspectGroups func(context.Context, []cloud.GroupConfig) ([]aws.GroupSettings, error)
 	// Karpenter is the provider for NodePools. All of its writes must be dry runs.
-	Karpenter cloud.Provider
+	Karpenter *karpenter.Provider
 	// FindAutoscaler returns the name of the cluster's own autoscaler, or "" if there is none.
 	FindAutoscaler func(context.Context) (string, error)
 	// FindQueue looks up the queue for interruption notices. It is nil if no such queue is configured.

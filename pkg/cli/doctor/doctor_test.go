@@ -33,6 +33,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
+	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 )
 
 var now = time.Date(2026, 7, 20, 9, 0, 0, 0, time.UTC)
@@ -44,7 +45,7 @@ type setup struct {
 	objects   map[string]client.Object // by kind/name
 	groups    []aws.GroupSettings
 	leader    string
-	karpenter cloud.Provider
+	karpenter *karpenter.Provider
 
 	denied         string // resource that capmgr's ServiceAccount may not access
 	webhookIsDown  bool

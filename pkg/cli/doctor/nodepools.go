@@ -75,6 +75,10 @@ func (d *Doctor) checkNodePools(ctx context.Context) ([]Finding, error) {
 		return []Finding{{Severity: Error, Message: "the cluster has no NodePools of karpenter.sh/v1", Remedy: "Install Karpenter 1.0 or newer"}}, nil
 	}
 	var findings []Finding
+	var observed []cloud.NodeGroup
+	for _, g := range groups {
+		observed = append(observed, g.NodeGroup)
+	}
 	tried := map[string]bool{}
 	for _, g := range groups {
 		pool := g.config.Karpenter.NodePool
@@ -89,7 +93,7 @@ func (d *Doctor) checkNodePools(ctx context.Context) ([]Finding, error) {
 			}
 		case !tried[pool]:
 			tried[pool] = true
-			findings = slices.Concat(findings, CheckNodePool(pool, g.NodeGroup), d.tryNodeClaim(ctx, g))
+			findings = slices.Concat(findings, CheckNodePool(pool, g.NodeGroup), CheckReservations(ctx, d.Karpenter, pool, observed), d.tryNodeClaim(ctx, g))
 		}
 	}
 	return findings, err
@@ -113,6 +117,23 @@ func CheckNodePool(name string, g cloud.NodeGroup) (findings []Finding) {
 			Message: "has no taint, so other pods can take the nodes that capmgr launches for a gang, and keep them running. " +
 				"Karpenter may also add GPU nodes for Ray heads, and no budget limits these nodes",
 			Remedy: addTaintRemedy,
+		})
+	}
+	return findings
+}
+
+// CheckReservations reports the capacity reservations of a NodePool that none of the node groups uses.
+func CheckReservations(ctx context.Context, provider *karpenter.Provider, pool string, groups []cloud.NodeGroup) (findings []Finding) {
+	unused, err := provider.UnusedReservations(ctx, pool, groups)
+	if err != nil {
+		return []Finding{{Severity: Unknown, Object: "nodepool/" + pool, Message: "could not be checked for reservations: " + err.Error()}}
+	}
+	for _, r := range unused {
+		findings = append(findings, Finding{
+			Severity: Warning,
+			Object:   "nodepool/" + pool,
+			Message:  fmt.Sprintf("has the capacity reservation %s for %s, which capmgr does not use, because %s", r.ID, r.InstanceType, r.Reason),
+			Remedy:   "A reservation is billed even while it is empty: see docs/nodes/karpenter.md#capacity-reservations",
 		})
 	}
 	return findings

@@ -86,8 +86,13 @@ func TestNodePools(t *testing.T) {
 			replace: []string{"taints:", "requirements: [{key: karpenter.k8s.aws/instance-family, operator: In, values: [g6]}]\n      taints:"},
 			want:    []string{"error nodepool/gpu does not allow on-demand instances of type g5.xlarge"},
 		},
-		"no taint":         {replace: []string{"NoSchedule", "PreferNoSchedule"}, want: []string{"info nodepool/gpu has no taint"}},
-		"other region":     {replace: []string{"us-east-1a", "eu-west-1a"}, want: []string{"info nodegroup/g5 is in eu-west-1a"}},
+		"no taint":     {replace: []string{"NoSchedule", "PreferNoSchedule"}, want: []string{"info nodepool/gpu has no taint"}},
+		"other region": {replace: []string{"us-east-1a", "eu-west-1a"}, want: []string{"info nodegroup/g5 is in eu-west-1a"}},
+		"Capacity Block": {
+			replace: []string{"status: {", `status: {capacityReservations: [{id: cr-1, instanceType: g5.xlarge, availabilityZone: us-east-1a},
+  {id: cr-2, instanceType: g5.xlarge, availabilityZone: us-east-1a, reservationType: capacity-block}], `},
+			want: []string{"warning nodepool/gpu has the capacity reservation cr-2 for g5.xlarge, which capmgr does not use, because it is a Capacity Block"},
+		},
 		"no device plugin": {withoutPlugin: true, want: []string{"warning  there is neither"}},
 		"taint that keeps the device plugin away": {
 			replace: []string{"key: nvidia.com/gpu", "key: team"}, want: []string{"error nodepool/gpu its nodes will offer no GPUs"},

@@ -88,7 +88,8 @@ type nodeClass struct {
 			Zone   string `json:"zone"`
 			ZoneID string `json:"zoneID"`
 		} `json:"subnets"`
-		Conditions []metav1.Condition `json:"conditions"`
+		CapacityReservations []reservation      `json:"capacityReservations"`
+		Conditions           []metav1.Condition `json:"conditions"`
 	} `json:"status"`
 }
 

@@ -63,6 +63,9 @@ func (p *nodePool) instanceLabels(m cloud.Market) map[string]string {
 	if arch := p.requirements().values(corev1.LabelArchStable); len(arch) == 1 {
 		labels[corev1.LabelArchStable] = arch[0]
 	}
+	if m.CapacityType == cloud.Reserved {
+		labels[p.reservationLabel("type")], labels[p.reservationLabel("interruptible")] = ordinaryReservation, "false"
+	}
 	prefix := p.Spec.Template.Spec.NodeClassRef.Group + "/instance-"
 	if parts := instanceTypeName.FindStringSubmatch(m.InstanceType); parts != nil {
 		labels[prefix+"family"] = catalog.Family(m.InstanceType)
@@ -101,10 +104,13 @@ func (p *nodePool) allows(m cloud.Market) bool {
 	return all.allow(p.instanceLabels(m)) && !slices.ContainsFunc(all, needsMissingLabel)
 }
 
-// lacksLabel reports whether the instances of a market are known not to have a label. capmgr launches no reserved instances, and
-// for Karpenter, "accelerators" are Trainium and Inferentia chips, which no instance type with GPUs has.
+// lacksLabel reports whether the instances of a market are known not to have a label. For Karpenter,
+// "accelerators" are Trainium and Inferentia chips, which no instance type with GPUs has.
 func (p *nodePool) lacksLabel(m cloud.Market, key string) bool {
 	name, _ := strings.CutPrefix(key, p.Spec.Template.Spec.NodeClassRef.Group+"/")
 	_, hasGPUs := catalog.Lookup(m.InstanceType)
-	return strings.HasPrefix(name, "capacity-reservation-") || hasGPUs && strings.HasPrefix(name, "instance-accelerator-")
+	if strings.HasPrefix(name, "capacity-reservation-") {
+		return m.CapacityType != cloud.Reserved
+	}
+	return hasGPUs && strings.HasPrefix(name, "instance-accelerator-")
 }

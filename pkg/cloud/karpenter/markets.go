@@ -4,28 +4,26 @@ import (
 	"context"
 	"slices"
 
-	"sigs.k8s.io/controller-runtime/pkg/client"
-
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
 // Markets returns the combinations of instance type and capacity type for which a NodePool needs node groups. These are
-// the catalog entries that the NodePool allows, plus the markets of the nodes that capmgr launched earlier and still
+// the catalog entries and reservations that the NodePool allows, plus the markets of the nodes that capmgr launched earlier and still
 // has to terminate. A NodePool that does not exist allows no market.
 //
 // capacityType comes from the configuration, and may be empty. In that case, Spot instances are included only if the
 // NodePool has a requirement on the capacity type. Nobody should get Spot instances by accident, because an
 // interruption stops a whole gang.
 func (p *Provider) Markets(ctx context.Context, name, capacityType string) ([]cloud.Market, error) {
-	pool, err := get[nodePool](ctx, p.client, NodePoolKind, name)
-	if client.IgnoreNotFound(err) != nil {
+	b, err := p.readBlueprint(ctx, name)
+	if err != nil {
 		return nil, err
 	}
 	var markets []cloud.Market
-	if pool != nil {
-		markets = pool.markets(capacityType)
+	if b.defect != defectMissing {
+		markets = append(b.markets(capacityType), b.reservedMarkets()...)
 	}
 	claims, err := p.listClaims(ctx, launchedIn(name))
 	if err != nil {

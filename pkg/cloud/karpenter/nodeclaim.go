@@ -17,12 +17,12 @@ import (
 //
 // Its labels are the same for all launches. Karpenter passes them to the kubelet through an EC2 launch template, and would
 // create a new template for each new value.
-func (p *nodePool) newClaim(name, zone string, r cloud.LaunchRequest) *nodeClaim {
-	c := &nodeClaim{Spec: p.Spec.Template.Spec}
-	c.Name, c.Labels, c.Annotations = name, p.claimLabels(), map[string]string{}
-	maps.Copy(c.Annotations, p.Spec.Template.Metadata.Annotations)
+func (b *blueprint) newClaim(name, zone string, r cloud.LaunchRequest) *nodeClaim {
+	c := &nodeClaim{Spec: b.Spec.Template.Spec}
+	c.Name, c.Labels, c.Annotations = name, b.claimLabels(), map[string]string{}
+	maps.Copy(c.Annotations, b.Spec.Template.Metadata.Annotations)
 	for _, key := range []string{poolHashAnnotation, poolHashVersionAnnotation} {
-		if value, ok := p.Annotations[key]; ok { // Karpenter compares them to find out that the NodePool has changed.
+		if value, ok := b.Annotations[key]; ok { // Karpenter compares them to find out that the NodePool has changed.
 			c.Annotations[key] = value
 		}
 	}
@@ -32,10 +32,8 @@ func (p *nodePool) newClaim(name, zone string, r cloud.LaunchRequest) *nodeClaim
 	c.Annotations[v1alpha1.DoNotDisruptAnnotation] = "true"
 	c.Spec.ExpireAfter = "Never"
 
-	c.Spec.Requirements = p.requirements().
-		with(corev1.LabelInstanceTypeStable, r.Group.Pool.InstanceType).
-		with(capacityTypeLabel, r.Group.Pool.CapacityType).
-		with(corev1.LabelTopologyZone, zone)
+	ofType := b.requirements().with(corev1.LabelInstanceTypeStable, r.Group.Pool.InstanceType)
+	c.Spec.Requirements = b.withCapacityTypes(ofType, r).with(corev1.LabelTopologyZone, zone)
 	return c
 }
 

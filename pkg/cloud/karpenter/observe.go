@@ -91,6 +91,7 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 		Template:      p.template(g.Pool),
 		PricePerHour:  g.Pool.PricePerHour,
 		LaunchVersion: p.version(),
+		Reservations:  p.reservationsOf(g),
 	}
 	if out.Zones = p.zones(g); len(out.Zones) == 1 {
 		out.Zone, out.Zones = out.Zones[0], nil
@@ -126,6 +127,7 @@ func (p *observedPool) instance(c *nodeClaim) cloud.Instance {
 		NotLaunched:     !c.isLaunched(),
 		CapacityRequest: c.Annotations[v1alpha1.LaunchedForAnnotation],
 		OutdatedAt:      p.outdatedAt(c),
+		Reservation:     c.Labels[p.reservationLabel("id")],
 	}
 }
 

@@ -96,8 +96,8 @@ func (all requirements) anyValue(key string) string {
 	return ""
 }
 
-// with returns the requirements with one label restricted to a single value.
-func (all requirements) with(key, value string) requirements {
+// with returns the requirements with one label restricted to some values.
+func (all requirements) with(key string, values ...string) requirements {
 	others := slices.DeleteFunc(slices.Clone(all), func(r corev1.NodeSelectorRequirement) bool { return r.Key == key })
-	return append(others, corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpIn, Values: []string{value}})
+	return append(others, corev1.NodeSelectorRequirement{Key: key, Operator: corev1.NodeSelectorOpIn, Values: values})
 }

@@ -37,7 +37,7 @@ func (f *finder) findUnusedReservations() {
 func (f *finder) unusedReserved(g *snapshot.NodeGroup, counted map[string]bool) (unused int, ends bool) {
 	now := f.Snapshot.Now
 	for _, r := range g.Reservations {
-		if !counted[r.ID] && r.Available > 0 && !now.Before(r.Start) && (r.DrainAt.IsZero() || now.Before(r.DrainAt)) {
+		if !counted[r.ID] && !r.Uncounted && r.Available > 0 && !now.Before(r.Start) && (r.DrainAt.IsZero() || now.Before(r.DrainAt)) {
 			unused, counted[r.ID] = unused+r.Available, true
 		}
 		ends = ends || !r.DrainAt.IsZero()
