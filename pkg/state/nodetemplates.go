@@ -40,9 +40,10 @@ type ObservedNodeTemplate struct {
 	ObservedAt time.Time `json:"observedAt"`
 }
 
-// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery add to a running node. Other
-// labels are not learned from a node, because they may be specific to that one node.
-var discoveryPrefixes = []string{"nvidia.com/", "feature.node.kubernetes.io/"}
+// discoveryPrefixes are the prefixes of the labels that GPU Feature Discovery and Node Feature Discovery add to a running node, and of
+// those by which Karpenter describes an instance type. Other labels are not learned from a node, because
+// they may be specific to that one node.
+var discoveryPrefixes = []string{"nvidia.com/", "feature.node.kubernetes.io/", "karpenter.k8s.aws/instance-", "eks.amazonaws.com/instance-"}
 
 func discoveredLabels(labels map[string]string) map[string]string {
 	discovered := maps.Clone(labels)
@@ -212,6 +213,7 @@ func (b *groupBuilder) newTemplate(
 		maps.Copy(t.Labels, b.gpuLabels(group))
 	}
 	maps.Copy(t.Labels, group.Template.Labels)
+	maps.Copy(t.Labels, group.Template.ZoneLabels[g.Zone])
 	maps.Copy(t.Labels, config.Labels)
 	for _, taint := range group.Template.Taints {
 		t.Taints = append(t.Taints, corev1.Taint{

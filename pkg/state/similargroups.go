@@ -13,7 +13,7 @@ import (
 // that are otherwise the same, and DaemonSets rarely select by them.
 var identityPrefixes = []string{
 	"topology.", "failure-domain.", "eks.amazonaws.com/", "alpha.eksctl.io/", "karpenter.sh/",
-	"node.kubernetes.io/instance-type",
+	"node.kubernetes.io/instance-type", "karpenter.k8s.aws/instance-", "karpenter.k8s.aws/capacity-reservation-",
 }
 
 // daemonProfile describes a node group by what decides which DaemonSets run on its nodes: their labels, their taints,

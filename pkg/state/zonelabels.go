@@ -21,10 +21,12 @@ type zoneLabels struct {
 	aliases map[string]map[string]bool
 	// values has the perZoneLabels of each zone.
 	values map[string]map[string]string
+	// regions has the regions of all nodes so far.
+	regions map[string]bool
 }
 
 func newZoneLabels() zoneLabels {
-	return zoneLabels{aliases: map[string]map[string]bool{}, values: map[string]map[string]string{}}
+	return zoneLabels{aliases: map[string]map[string]bool{}, values: map[string]map[string]string{}, regions: map[string]bool{}}
 }
 
 // observeZoneLabels learns from the nodes that have changed. It reads their objects before they are converted, so that
@@ -45,6 +47,9 @@ func (b *groupBuilder) observeZoneLabels(nodes *nodeCache) {
 // label may equal the zone by chance, such as the name of a node group.
 func (z zoneLabels) observe(labels map[string]string, group string) {
 	zone := labels[corev1.LabelTopologyZone]
+	if region := labels[corev1.LabelTopologyRegion]; region != "" {
+		z.regions[region] = true
+	}
 	for key, value := range labels {
 		switch {
 		case zone == "" || key == corev1.LabelTopologyZone || !strings.HasPrefix(key, "topology."):
@@ -71,6 +76,11 @@ func (z zoneLabels) of(zone string) map[string]string {
 	}
 	for key := range z.aliases {
 		labels[key] = zone
+	}
+	for region := range z.regions { // The name of a zone begins with its region, so no node has to have been in the zone.
+		if strings.HasPrefix(zone, region) {
+			labels[corev1.LabelTopologyRegion] = max(labels[corev1.LabelTopologyRegion], region)
+		}
 	}
 	maps.Copy(labels, z.values[zone])
 	return labels

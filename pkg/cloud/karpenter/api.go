@@ -21,6 +21,9 @@ var (
 	NodeClaimKind = schema.GroupVersionKind{Group: "karpenter.sh", Version: "v1", Kind: "NodeClaim"}
 )
 
+// autoModeGroup is the API group of the node classes of EKS Auto Mode.
+const autoModeGroup = "eks.amazonaws.com"
+
 // Labels, annotations and conditions of Karpenter.
 const (
 	nodePoolLabel     = "karpenter.sh/nodepool"
@@ -82,6 +85,11 @@ type nodeClass struct {
 				VolumeSize string `json:"volumeSize"`
 			} `json:"ebs"`
 		} `json:"blockDeviceMappings"`
+		InstanceStorePolicy string `json:"instanceStorePolicy"`
+		// EphemeralStorage exists only in EKS Auto Mode.
+		EphemeralStorage struct {
+			Size string `json:"size"`
+		} `json:"ephemeralStorage"`
 	} `json:"spec"`
 	Status struct {
 		Subnets []struct {

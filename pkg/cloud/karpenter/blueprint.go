@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 )
 
 // blueprint is a NodePool together with its node class. It says which nodes can be launched, and what they will be like.
@@ -92,17 +93,31 @@ func (b *blueprint) zones(g cloud.GroupConfig) (zones []string) {
 }
 
 // template describes a new node of a group.
-func (b *blueprint) template(g *cloud.PoolGroup) cloud.NodeTemplate {
-	t := g.Template
+func (b *blueprint) template(g cloud.GroupConfig) cloud.NodeTemplate {
+	t := g.Pool.Template
 	t.Labels = b.claimLabels()
-	maps.Copy(t.Labels, b.instanceLabels(g.Market))
+	required := b.requirements()
+	for _, r := range required {
+		if values := required.values(r.Key); len(values) == 1 {
+			t.Labels[r.Key] = values[0]
+		}
+	}
+	maps.Copy(t.Labels, b.instanceLabels(g.Pool.Market))
+	if zones := b.zones(g); len(zones) == 1 {
+		maps.Copy(t.Labels, b.zoneLabels(g, zones[0]))
+	} else {
+		t.ZoneLabels = map[string]map[string]string{}
+		for _, zone := range zones {
+			t.ZoneLabels[zone] = b.zoneLabels(g, zone)
+		}
+	}
 	for _, taint := range b.Spec.Template.Spec.Taints {
 		t.Taints = append(t.Taints, cloud.Taint{Key: taint.Key, Value: taint.Value, Effect: string(taint.Effect)})
 	}
 	for _, taint := range b.Spec.Template.Spec.StartupTaints {
 		t.StartupTaints = append(t.StartupTaints, taint.Key)
 	}
-	t.Resources = map[string]string{string(corev1.ResourceEphemeralStorage): fmt.Sprintf("%dGi", b.class.storageGiB())}
+	t.Resources = map[string]string{string(corev1.ResourceEphemeralStorage): fmt.Sprintf("%dGi", b.class.storageGiB(g.Pool.InstanceType))}
 	return t
 }
 
@@ -111,14 +126,20 @@ func (b *blueprint) version() string {
 	return fmt.Sprintf("%s/%d", b.Annotations[poolHashAnnotation], b.class.Generation)
 }
 
-// storageGiB estimates the allocatable ephemeral storage from the largest volume.
-func (c *nodeClass) storageGiB() int64 {
+// storageGiB estimates the allocatable ephemeral storage from the largest volume, or from the local disks if they are used instead.
+func (c *nodeClass) storageGiB(instanceType string) int64 {
 	volume := int64(20) // This is Karpenter's default.
 	for _, m := range c.Spec.BlockDeviceMappings {
 		if size, err := resource.ParseQuantity(m.EBS.VolumeSize); err == nil {
 			volume = max(volume, size.Value()>>30)
 		}
 	}
+	if size, err := resource.ParseQuantity(c.Spec.EphemeralStorage.Size); err == nil {
+		volume = size.Value() >> 30
+	}
+	if listed, _ := catalog.Lookup(instanceType); c.Spec.InstanceStorePolicy == "RAID0" && listed.LocalNVMeGB > 0 {
+		volume = listed.LocalNVMeGB * 1e9 >> 30
+	}
 	// The kubelet keeps 10 % free and reserves 1 GiB. The file system takes less than 1 %.
-	return volume*89/100 - 1
+	return max(0, volume*89/100-1)
 }

@@ -66,6 +66,9 @@ func (p *nodePool) instanceLabels(m cloud.Market) map[string]string {
 	if m.CapacityType == cloud.Reserved {
 		labels[p.reservationLabel("type")], labels[p.reservationLabel("interruptible")] = ordinaryReservation, "false"
 	}
+	if p.Spec.Template.Spec.NodeClassRef.Group == autoModeGroup {
+		labels[autoModeGroup+"/compute-type"] = "auto"
+	}
 	prefix := p.Spec.Template.Spec.NodeClassRef.Group + "/instance-"
 	if parts := instanceTypeName.FindStringSubmatch(m.InstanceType); parts != nil {
 		labels[prefix+"family"] = catalog.Family(m.InstanceType)
@@ -78,8 +81,36 @@ func (p *nodePool) instanceLabels(m cloud.Market) map[string]string {
 	labels[corev1.LabelArchStable] = t.Arch
 	labels[prefix+"gpu-manufacturer"] = "nvidia"
 	labels[prefix+"gpu-name"] = strings.ToLower(strings.ReplaceAll(t.GPUModel, " ", "-"))
-	for name, n := range map[string]int64{"cpu": t.VCPUs, "memory": t.Memory >> 20, "gpu-count": t.GPUs, "gpu-memory": t.GPUMemory >> 20} {
-		labels[prefix+name] = strconv.FormatInt(n, 10)
+	labels[prefix+"cpu-manufacturer"], labels[prefix+"hypervisor"] = t.CPUManufacturer, t.Hypervisor
+	labels[prefix+"encryption-in-transit-supported"], labels[prefix+"capability-flex"] = "true", "false"
+	for name, n := range map[string]int64{
+		"cpu": t.VCPUs, "memory": t.Memory >> 20, "gpu-count": t.GPUs, "gpu-memory": t.GPUMemory >> 20, "local-nvme": t.LocalNVMeGB,
+		"network-bandwidth": t.NetworkMbps, "ebs-bandwidth": t.EBSMbps, "cpu-sustained-clock-speed-mhz": t.CPUMHz,
+	} {
+		if n > 0 {
+			labels[prefix+name] = strconv.FormatInt(n, 10)
+		}
+	}
+	return labels
+}
+
+// regionName matches the region in the name of a zone, such as us-east-1a or us-west-2-lax-1a.
+var regionName = regexp.MustCompile(`^[a-z]+(-[a-z]+)+-\d+`)
+
+// zoneLabels returns the labels that the nodes of a group get because of their zone.
+func (b *blueprint) zoneLabels(g cloud.GroupConfig, zone string) map[string]string {
+	labels := map[string]string{}
+	if region := regionName.FindString(zone); region != "" {
+		labels[corev1.LabelTopologyRegion], labels[corev1.LabelFailureDomainBetaRegion] = region, region
+	}
+	for _, s := range b.class.Status.Subnets {
+		if s.Zone == zone && s.ZoneID != "" {
+			labels[zoneIDLabel] = s.ZoneID
+		}
+	}
+	g.Zone = zone
+	if reservations := b.reservationsOf(g); len(reservations) == 1 && g.Pool.CapacityType == cloud.Reserved {
+		labels[b.reservationLabel("id")] = reservations[0].ID
 	}
 	return labels
 }

@@ -88,7 +88,7 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 		Quota:         catalog.QuotaOf(g.Pool.InstanceType),
 		Max:           math.MaxInt,
 		Limits:        p.limits(g.Pool),
-		Template:      p.template(g.Pool),
+		Template:      p.template(g),
 		PricePerHour:  g.Pool.PricePerHour,
 		LaunchVersion: p.version(),
 		Reservations:  p.reservationsOf(g),
