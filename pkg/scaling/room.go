@@ -47,7 +47,7 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 		}
 		for _, i := range g.Instances {
 			switch n := idle[i.Node]; {
-			case i.State == snapshot.InstanceReleasing:
+			case i.State == snapshot.InstanceReleasing, i.State == snapshot.InstanceDraining && (n != nil || i.Node == ""):
 				nodes = append(nodes, EmptyNode{i, g, true, nil})
 			case i.IsGoing() || i.Reserved || n == nil:
 			case isRemovable(n) && !isRequested(s, i.ID) && !inUse(i.ID) && !inUse(i.Node):

@@ -59,7 +59,10 @@ func (b *purchaseBuilder) addArrivedNodes() {
 				State:    snapshot.InstanceRunning,
 				Launched: n.Object.CreationTimestamp.Time,
 			}
-			if n.Object.DeletionTimestamp != nil || removalTaint(n.Object) != "" {
+			switch isRemoved := n.Object.DeletionTimestamp != nil || removalTaint(n.Object) != ""; {
+			case isRemoved && runsWork(n):
+				i.State = snapshot.InstanceDraining
+			case isRemoved:
 				i.State = snapshot.InstanceTerminating
 			}
 			if at, ok := requested[n.Name]; ok {

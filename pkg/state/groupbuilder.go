@@ -174,6 +174,8 @@ func reservedZonesFirst(g cloud.NodeGroup) []string {
 
 func (b *groupBuilder) instanceState(i cloud.Instance) snapshot.InstanceState {
 	switch {
+	case i.Draining:
+		return snapshot.InstanceDraining
 	case i.Terminating:
 		return snapshot.InstanceTerminating
 	case b.purchases.releasing[i.ID]:

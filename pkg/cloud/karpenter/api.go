@@ -33,10 +33,11 @@ const (
 	poolHashAnnotation        = "karpenter.sh/nodepool-hash"
 	poolHashVersionAnnotation = "karpenter.sh/nodepool-hash-version"
 
-	conditionReady      = "Ready"
-	conditionLaunched   = "Launched"
-	conditionRegistered = "Registered"
-	conditionDrifted    = "Drifted"
+	conditionReady       = "Ready"
+	conditionLaunched    = "Launched"
+	conditionRegistered  = "Registered"
+	conditionDrifted     = "Drifted"
+	conditionTerminating = "InstanceTerminating"
 )
 
 type nodePool struct {

@@ -40,7 +40,7 @@ func (p *observedPool) limits(g *cloud.PoolGroup) (limits []cloud.Limit) {
 
 // uses returns how much of a resource a NodeClaim counts against the limits of its NodePool.
 func (c *nodeClaim) uses(name corev1.ResourceName) int64 {
-	if c.isDeleted() {
+	if c.isDeleted() && !c.isDraining() {
 		return 0
 	}
 	if capacity, known := c.Status.Capacity[name]; known {

@@ -65,6 +65,11 @@ func (c *nodeClaim) launchedAt() time.Time {
 
 func (c *nodeClaim) isDeleted() bool { return c.DeletionTimestamp != nil }
 
+// isDraining reports whether the instance of a deleted NodeClaim still runs. Karpenter terminates it only after the drain of its node.
+func (c *nodeClaim) isDraining() bool {
+	return c.isDeleted() && c.isLaunched() && !meta.IsStatusConditionTrue(c.Status.Conditions, conditionTerminating)
+}
+
 // instanceID returns the ID of the instance. Until there is one, the name of the NodeClaim stands in for it.
 func (c *nodeClaim) instanceID() string {
 	if !c.isLaunched() {

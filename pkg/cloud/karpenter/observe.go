@@ -123,6 +123,7 @@ func (p *observedPool) instance(c *nodeClaim) cloud.Instance {
 		Zone:            c.zone(),
 		InService:       meta.IsStatusConditionTrue(c.Status.Conditions, conditionRegistered),
 		Terminating:     c.isDeleted(),
+		Draining:        c.isDraining(),
 		Launched:        c.launchedAt(),
 		NotLaunched:     !c.isLaunched(),
 		CapacityRequest: c.Annotations[v1alpha1.LaunchedForAnnotation],
