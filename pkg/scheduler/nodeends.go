@@ -50,7 +50,8 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
 	isUnheld := func(group string) bool { return slices.Contains(n.UnheldGPUs, group) }
 	hasToLeave := func(p *snapshot.Pod) bool {
-		return p.Node == n.Name && (n.Interruption != "" || slices.ContainsFunc(p.Sharing.Groups, isUnheld))
+		isInterrupted := n.Interruption != "" && !slices.Contains(n.SparedPods, p.UID)
+		return p.Node == n.Name && (isInterrupted || slices.ContainsFunc(p.Sharing.Groups, isUnheld))
 	}
 	for _, p := range n.Pods {
 		g := d.gangs[p.Gang]

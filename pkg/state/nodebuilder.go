@@ -100,6 +100,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	}
 	b.setNodeEnd(n, member)
 	n.Interruption = cmp.Or(n.Interruption, b.deletionNotice(n), b.replacementNotice(n, member))
+	n.SparedPods = sparedPods(n)
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
 	if n.Group == "" {
 		if group := b.groupByLabels(object); group != "" {
