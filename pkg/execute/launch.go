@@ -216,6 +216,7 @@ func (l *launcher) launchRequest(r *v1alpha1.CapacityRequest, n v1alpha1.NodeReq
 		CapacityRequest:    keyOf(r),
 		CapacityRequestUID: string(r.UID),
 		Created:            r.CreationTimestamp.Time,
+		Needs:              l.cache.LaunchNeeds(r, n.NodeGroup),
 		Registered:         l.cache.ArrivedNodes(r, n.NodeGroup),
 	}
 	for _, p := range n.Pods {

@@ -50,6 +50,7 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 			g := e.cloud.Groups[n.NodeGroup]
 			ids, err := g.launchFor(cloud.LaunchRequest{
 				Zone: cmp.Or(g.Zone, n.Zone), Count: int(n.Count), Token: n.ClientToken, CapacityRequest: r.Namespace + "/" + r.Name,
+				Needs: e.manager.cache.LaunchNeeds(r, n.NodeGroup),
 			}, e.cluster.Now)
 			failure = errors.Join(failure, err)
 			outcomes = append(outcomes, execute.LaunchOutcome{Request: n, Instances: ids, Err: err})

@@ -46,6 +46,7 @@ func (c *Cache) newNodeBuilder(s *snapshot.Snapshot, requests []*v1alpha1.Capaci
 		tracker: c.tracker, settings: c.settings, snapshot: s, requests: requests, last: c.lastSnapshot, pods: c.podCache,
 		nodes: c.nodeCache, groups: c.cloudCache, purchases: c.purchaseCache, gpus: c.gpuCache, devices: c.deviceCache,
 		assumed: c.assumptions, nodeHistory: &c.history.nodeHistory, zoneLabels: c.history.groupHistory.zoneLabels,
+		absent: &c.history.groupHistory.absent,
 	}
 }
 

@@ -75,7 +75,9 @@ func (b *groupBuilder) addNodeGroups() {
 
 // observeNodes learns from the nodes of the snapshot what new nodes will offer, and where instances are interrupted.
 func (b *groupBuilder) observeNodes(changed []*snapshot.Node) {
-	if len(changed) > 0 && b.observeNodeTemplates() { // This very snapshot may lead to a purchase, so it must not lag behind.
+	hasNewTemplates := len(changed) > 0 && b.observeNodeTemplates()
+	hasOtherResources := b.reviewAbsentResources()
+	if hasNewTemplates || hasOtherResources { // This very snapshot may lead to a purchase, so it must not lag behind.
 		b.templatesByProfile = nil
 		for k := range b.config.NodeGroups {
 			config := &b.config.NodeGroups[k]
@@ -132,6 +134,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 
 // setTemplates describes the new nodes of a group, in each of its zones.
 func (b *groupBuilder) setTemplates(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
+	g.MissingResources = b.missingResourcesOf(g.Name)
 	g.Template, g.Zones = b.newTemplate(g, config, observed, b.observedTemplate(config.Name, observed.LaunchVersion)), nil
 	for _, r := range g.Reservations {
 		if g.OnlyReserved() && r.DrainAt.After(g.Template.DrainAt) {

@@ -66,6 +66,7 @@ type groupHistory struct {
 	bootTimes   map[string][]bootTime // The oldest boot comes first.
 	interrupted map[string]time.Time  // See SavedState.InterruptedPools.
 	zoneLabels  zoneLabels
+	absent      absentResources
 }
 
 func newGroupHistory() groupHistory {

@@ -33,10 +33,13 @@ func (b *nodeBuilder) awaitNewNode(n *snapshot.Node, m member) {
 	if known && !seen.readySince.IsZero() {
 		until = seen.readySince.Add(wait)
 	}
+	pods, expected := b.podsAwaiting(n, m), g.In(n.Zone).Template.Object
 	if !b.snapshot.Now.Before(until) {
+		for _, name := range awaitedResources(n.Object, expected, pods) {
+			b.absent.add(AbsentResource{Group: g.Name, Name: name, LaunchVersion: b.groups.observed[g.Name].LaunchVersion, At: b.snapshot.Now})
+		}
 		return
 	}
-	pods, expected := b.podsAwaiting(n, m), g.In(n.Zone).Template.Object
 	n.UnusableReason = cmp.Or(
 		lateTaint(n.Object, expected, pods), lateLabel(n.Object, expected, pods),
 		lateResource(n.Object, expected, pods), b.lateVolumeLabel(n, pods))
@@ -56,7 +59,7 @@ func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.P
 				func(part v1alpha1.NodeRequest) bool { return part.NodeGroup == n.Group }) {
 			continue
 		}
-		for _, p := range podsByGPURequest(b.snapshot.Gang(gangOf(r)), n.Allocatable.MilliGPU > 0) {
+		for _, p := range podsByGPURequest(buyerOf(b.snapshot, r), n.Allocatable.MilliGPU > 0) {
 			if !classes[p.Class] {
 				classes[p.Class], pods = true, append(pods, p.Object)
 			}
@@ -68,14 +71,7 @@ func (b *nodeBuilder) podsAwaiting(n *snapshot.Node, m member) (pods []*corev1.P
 // podsByGPURequest returns the pending and planned pods of a gang that request GPUs or, if gpus is false, that request none. If there are no such
 // pods, it returns all pending and planned pods.
 func podsByGPURequest(g *snapshot.Gang, gpus bool) []*snapshot.Pod {
-	if g == nil {
-		return nil
-	}
-	pods := slices.Clone(g.Members)
-	for k := range g.Groups {
-		pods = append(pods, g.Groups[k].Template)
-	}
-	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return p == nil || p.Object == nil || p.Node != "" })
+	pods := slices.DeleteFunc(describedPods(g), func(p *snapshot.Pod) bool { return p.Node != "" })
 	isOther := func(p *snapshot.Pod) bool { return p.Request.MilliGPU > 0 != gpus }
 	if ofKind := slices.DeleteFunc(slices.Clone(pods), isOther); len(ofKind) > 0 {
 		return ofKind
@@ -136,19 +132,17 @@ func (b *nodeBuilder) lateVolumeLabel(n *snapshot.Node, pods []*corev1.Pod) stri
 // lateResource describes an expected resource that one of the pods requests and the node does not offer yet. It returns "" if there is
 // none.
 func lateResource(n, expected *corev1.Node, pods []*corev1.Pod) string {
-	for _, name := range missingResources(n, expected.Status.Allocatable) {
-		requests := func(c corev1.Container) bool {
-			request, limit := c.Resources.Requests[name], c.Resources.Limits[name]
-			return !request.IsZero() || !limit.IsZero()
-		}
-		for _, p := range pods {
-			if slices.ContainsFunc(p.Spec.Containers, requests) ||
-				slices.ContainsFunc(p.Spec.InitContainers, requests) {
-				return "its kubelet does not offer " + string(name) + " yet"
-			}
-		}
+	if names := awaitedResources(n, expected, pods); len(names) > 0 {
+		return "its kubelet does not offer " + string(names[0]) + " yet"
 	}
 	return ""
+}
+
+// awaitedResources returns the expected resources that one of the pods requests and the node does not offer.
+func awaitedResources(n, expected *corev1.Node, pods []*corev1.Pod) []corev1.ResourceName {
+	return slices.DeleteFunc(missingResources(n, expected.Status.Allocatable), func(name corev1.ResourceName) bool {
+		return !slices.ContainsFunc(pods, func(p *corev1.Pod) bool { return requestsResource(p, name) })
+	})
 }
 
 func missingResources(n *corev1.Node, expected corev1.ResourceList) []corev1.ResourceName {

@@ -29,6 +29,7 @@ type nodeBuilder struct {
 	assumed     *assumptions
 	nodeHistory *nodeHistory
 	zoneLabels  zoneLabels
+	absent      *absentResources
 }
 
 // addNodes converts the changed nodes, and returns them.

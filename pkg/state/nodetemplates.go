@@ -233,6 +233,9 @@ func (b *groupBuilder) newTemplate(
 		similar.limit(&t)
 		daemonPods = similar.daemonPods()
 	}
+	for _, missing := range g.MissingResources {
+		delete(t.Others, corev1.ResourceName(missing.Name))
+	}
 	object := fit.Template(g.Name+"-template", t)
 	allocatable, maxPods := fit.Allocatable(object)
 	gpu := dra.Classes(b.snapshot.DeviceClasses).ExpectedTemplate(group.Template.GPUModel, group.Template.GPUMemory)

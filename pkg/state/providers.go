@@ -60,7 +60,7 @@ func configuredTemplate(g v1alpha1.NodeGroup, listed catalog.InstanceType) cloud
 }
 
 var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
-	v1alpha1.ProviderKarpenter:           {DeletesNodesFirst: true},
+	v1alpha1.ProviderKarpenter:           {DeletesNodesFirst: true, EquipsForPods: true},
 	v1alpha1.ProviderProvisioningRequest: {HidesInstances: true, RemovesNodes: true, NeedsPods: true},
 	v1alpha1.ProviderUnschedulablePods: {
 		HidesInstances: true,

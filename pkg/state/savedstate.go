@@ -27,6 +27,8 @@ type SavedState struct {
 	InterruptedPools map[string]time.Time `json:"interruptedPools,omitempty"`
 	// NodeLosses has the workloads that may replace lost pods although their budget is spent. See snapshot.Snapshot.LostPods.
 	NodeLosses map[string]NodeLoss `json:"nodeLosses,omitempty"`
+	// AbsentResources holds the declared resources that new nodes have lacked.
+	AbsentResources []AbsentResource `json:"absentResources,omitempty"`
 	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
 	// AutoscalerWaits records since when pods have been waiting for the cluster's own autoscaler.
@@ -95,6 +97,7 @@ func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
 		}
 	}
 	maps.Copy(m.groupHistory.interrupted, saved.InterruptedPools)
+	m.groupHistory.absent.records = slices.Clone(saved.AbsentResources)
 	maps.Copy(m.runs.series, saved.Series)
 	maps.Copy(m.nodeLosses, saved.NodeLosses)
 	m.queueHistory.missingSince, m.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
@@ -112,6 +115,7 @@ func (m *memories) save(now time.Time) SavedState {
 		Rejections:    m.faults.saved(),
 
 		AutoscalerWaits: m.autoscalerWaits.saved(now),
+		AbsentResources: slices.Clone(m.groupHistory.absent.records),
 	}
 	if len(m.nodeLosses) > 0 {
 		saved.NodeLosses = maps.Clone(m.nodeLosses)
@@ -133,6 +137,7 @@ func (m *memories) isSaved(saved SavedState, now time.Time) bool {
 		maps.EqualFunc(m.queueHistory.missingSince, saved.MissingQueues, time.Time.Equal) &&
 		slices.Equal(m.autoscalerWaits.saved(now), saved.AutoscalerWaits) &&
 		maps.EqualFunc(m.nodeLosses, saved.NodeLosses, NodeLoss.equal) &&
+		slices.EqualFunc(m.groupHistory.absent.records, saved.AbsentResources, AbsentResource.equal) &&
 		m.runs.isSaved(saved.Series, now) &&
 		slices.Equal(m.faults.saved(), saved.Rejections)
 }

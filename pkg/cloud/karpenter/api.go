@@ -69,6 +69,9 @@ type claimSpec struct {
 	StartupTaints          []corev1.Taint `json:"startupTaints,omitempty"`
 	ExpireAfter            string         `json:"expireAfter,omitempty"`
 	TerminationGracePeriod string         `json:"terminationGracePeriod,omitempty"`
+	Resources              struct {
+		Requests corev1.ResourceList `json:"requests,omitempty"`
+	} `json:"resources,omitzero"`
 }
 
 type classReference struct {
@@ -87,6 +90,9 @@ type nodeClass struct {
 			} `json:"ebs"`
 		} `json:"blockDeviceMappings"`
 		InstanceStorePolicy string `json:"instanceStorePolicy"`
+		NetworkInterfaces   []struct {
+			InterfaceType string `json:"interfaceType"`
+		} `json:"networkInterfaces"`
 		// EphemeralStorage exists only in EKS Auto Mode.
 		EphemeralStorage struct {
 			Size string `json:"size"`

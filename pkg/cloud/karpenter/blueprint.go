@@ -118,6 +118,9 @@ func (b *blueprint) template(g cloud.GroupConfig) cloud.NodeTemplate {
 		t.StartupTaints = append(t.StartupTaints, taint.Key)
 	}
 	t.Resources = map[string]string{string(corev1.ResourceEphemeralStorage): fmt.Sprintf("%dGi", b.class.storageGiB(g.Pool.InstanceType))}
+	if count, _ := b.class.efas(g.Pool.InstanceType); count > 0 {
+		t.Resources[catalog.EFAResource] = fmt.Sprint(count)
+	}
 	return t
 }
 

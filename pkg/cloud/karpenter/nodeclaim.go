@@ -32,6 +32,7 @@ func (b *blueprint) newClaim(name, zone string, r cloud.LaunchRequest) *nodeClai
 	c.Annotations[v1alpha1.DoNotDisruptAnnotation] = "true"
 	c.Spec.ExpireAfter = "Never"
 
+	c.Spec.Resources.Requests = b.class.requests(r)
 	ofType := b.requirements().with(corev1.LabelInstanceTypeStable, r.Group.Pool.InstanceType)
 	c.Spec.Requirements = b.withCapacityTypes(ofType, r).with(corev1.LabelTopologyZone, zone)
 	return c

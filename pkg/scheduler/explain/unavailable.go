@@ -152,7 +152,7 @@ func refusalText(r *scaling.Refusal) message.Text {
 	case r.Resource != snapshot.NumDimensions:
 		return message.Format("each node has only %s", r.Resource.Format(r.Resource.Of(r.Offer.Template.Free())))
 	case r.Mismatch != "":
-		return message.Plain(r.Mismatch)
+		return message.Plain(groupMismatchText(r.Offer.Group, r.Mismatch))
 	case r.Outlasts:
 		return message.Plain(outlastsText(r.Offer.Template.DrainAt))
 	case r.Offer.Unavailable != scaling.Available:
