@@ -42,7 +42,7 @@ const (
 	// ReasonInsufficientCapacity means that the cloud has no capacity for the instance type.
 	ReasonInsufficientCapacity = "InsufficientCapacity"
 	// ReasonPartialFill means that the cloud launched fewer instances than requested. capmgr terminates the ones that
-	// were launched.
+	// were launched. With the provider karpenter, it keeps those that a workload can use.
 	ReasonPartialFill = "PartialFill"
 	// ReasonQuotaExceeded means that a quota of the cloud account is exhausted.
 	ReasonQuotaExceeded = "QuotaExceeded"

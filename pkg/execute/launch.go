@@ -18,7 +18,7 @@ import (
 )
 
 // launcher launches the nodes of CapacityRequests and records the outcome. A gang cannot use only some of its nodes, so
-// after a partial launch the launcher returns the instances that it got.
+// after a partial launch the launcher returns the instances that it got, unless they could not be bought back. See KeepsInstances.
 //
 // At most one task runs for each request, whether it launches, withdraws or terminates.
 type launcher struct {

@@ -23,7 +23,7 @@ type LaunchOutcome struct {
 }
 
 // recordLaunches sets the Provisioned condition if all instances exist. Otherwise it sets the Failed condition and terminates
-// the instances that were launched.
+// or keeps the instances that were launched.
 func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityRequest, launches []LaunchOutcome) {
 	nodes := NodeStatuses(l.cache, launches, l.now())
 	var failure error
@@ -34,6 +34,12 @@ func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 	}
 	setNodes := func(s *v1alpha1.CapacityRequestStatus) { s.Nodes = nodes }
 	metrics.RecordLaunches(nodes)
+	if KeepsInstances(l.cache, launches) {
+		l.log.Error(failure, "Partial launch; keeping the instances for work that can use them", "request", keyOf(r))
+		l.cloud.observe(ctx)
+		l.status.patchUntilDone(ctx, r, setNodes, append(LaunchConditions(r, failure), NodesKept())...)
+		return
+	}
 	if failure != nil {
 		l.log.Error(failure, "Partial launch; terminating the instances that were launched", "request", keyOf(r))
 		// The failure must be recorded before the cloud is observed again. Otherwise the instances would count as upcoming nodes.
@@ -49,6 +55,20 @@ func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 			l.log.Error(err, "Failed to persist the time of a purchase", "request", keyOf(r))
 		}
 	}
+}
+
+// KeepsInstances reports whether the cloud has had only a part of a request, and its provider would refuse to launch that part again.
+// The instances then stay as booting nodes, which the next decision uses for elastic pods, completes from elsewhere, or terminates.
+func KeepsInstances(c *state.Cache, launches []LaunchOutcome) bool {
+	hasInstances, isShort := false, false
+	for _, launch := range launches {
+		if c.Traits(launch.Request.NodeGroup).RefusalMemory == 0 {
+			return false
+		}
+		hasInstances = hasInstances || len(launch.Instances) > 0
+		isShort = isShort || errors.Is(launch.Err, cloud.ErrInsufficientCapacity) || errors.Is(launch.Err, cloud.ErrQuota)
+	}
+	return hasInstances && isShort
 }
 
 // NodeStatuses describes the outcomes of a request's launches, with one status for each node group.

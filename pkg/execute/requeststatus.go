@@ -180,4 +180,9 @@ func NodesReturned() metav1.Condition {
 		"The launched instances on which no pods run are terminated")
 }
 
+// NodesKept returns the condition of a failed CapacityRequest whose instances stay. See KeepsInstances.
+func NodesKept() metav1.Condition {
+	return condition(v1alpha1.ConditionReleased, true, v1alpha1.ReasonPartialFill, "The launched instances stay if a workload can use them")
+}
+
 func keyOf(r *v1alpha1.CapacityRequest) string { return r.Namespace + "/" + r.Name }

@@ -99,6 +99,8 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 	}
 	timeout := i.Launched.Add(g.ProvisionTimeout + time.Second)
 	switch {
+	case !i.KeptUntil.IsZero() && !i.Reserved && isBooting(s, i) && (n == nil || isRemovable(n)):
+		return plan.NodeLeftOver, i.KeptUntil
 	case n == nil && i.Launched.IsZero():
 		return 0, time.Time{}
 	case n == nil && i.OrphanOf != "" && OrphanTimeout < g.ProvisionTimeout:

@@ -34,7 +34,7 @@ func (e *executor) createRequest(s plan.CreateCapacityRequest) {
 	}
 }
 
-// launchNodes launches all nodes of a CapacityRequest. If any launch fails, it terminates all instances that were launched for the request.
+// launchNodes launches all nodes of a CapacityRequest. If any launch fails, it returns or keeps the instances as the real executor does.
 func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 	r := e.request(s.Gang.Namespace, s.Request)
 	switch {
@@ -59,7 +59,10 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 	})
 	nodes := execute.NodeStatuses(e.manager.cache, launches, e.cluster.Now)
 	conditions := execute.LaunchConditions(r, failure)
-	if failure != nil {
+	switch {
+	case execute.KeepsInstances(e.manager.cache, launches):
+		conditions = append(conditions, execute.NodesKept())
+	case failure != nil:
 		for _, st := range nodes {
 			g := e.cloud.Groups[st.NodeGroup]
 			g.Instances = slices.DeleteFunc(g.Instances, func(i *Instance) bool {
@@ -67,8 +70,7 @@ func (e *executor) launchNodes(s plan.CreateCapacityRequest) {
 			})
 		}
 		conditions = append(conditions, execute.NodesReturned())
-	} else if slices.ContainsFunc(nodes,
-		func(n v1alpha1.NodeStatus) bool { return e.cloud.Groups[n.NodeGroup].external != nil }) {
+	case slices.ContainsFunc(nodes, func(n v1alpha1.NodeStatus) bool { return e.cloud.Groups[n.NodeGroup].external != nil }):
 		conditions = nil // recordArrivals sets them when the nodes exist.
 	}
 	e.manager.pollCloud()

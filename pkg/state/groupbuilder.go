@@ -128,6 +128,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 	if len(g.Instances) > len(observed.Instances) {
 		slices.SortFunc(g.Instances, func(x, y snapshot.Instance) int { return cmp.Compare(x.ID, y.ID) })
 	}
+	b.markKeptInstances(g)
 	b.setReservations(g, observed)
 	b.setTemplates(g, config, observed)
 }
@@ -233,6 +234,9 @@ func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 func (b *groupBuilder) unlistedState(
 	r *v1alpha1.CapacityRequest,
 ) (launched time.Time, state snapshot.InstanceState, counts bool) {
+	if since := keptSince(r); !since.IsZero() {
+		return since, snapshot.InstancePending, b.snapshot.Now.Sub(since) <= b.snapshot.ListingDelay()
+	}
 	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); c != nil && launchFailed(r) {
 		return c.LastTransitionTime.Time, snapshot.InstanceReleasing, !isTrue(r, v1alpha1.ConditionReleased)
 	}

@@ -90,9 +90,13 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
-		f.Count, f.First = 1, at
+		f.Count, f.Wasted, f.First = 1, 0, at
 	case r.CreationTimestamp.After(f.Last): // Launches that were requested together count once.
 		f.Count++
+	}
+	kept := b.keptInstances(r, group, launch.Zone)
+	if launch.Launched > 0 && kept == 0 && !keptSince(r).IsZero() {
+		f.Wasted++
 	}
 	requested := 0
 	for _, n := range r.Spec.Launches() {
@@ -105,6 +109,11 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 		f.InstanceType = launch.LaunchFailure.InstanceType
 		f.Cause, f.Last = launch.LaunchFailure.Reason, at
 		f.Launched, f.Requested = int(launch.Launched), requested
+		f.Kept, f.RememberedUntil = min(f.Launched, kept), time.Time{}
+		isShortage := f.Cause == snapshot.InsufficientCapacity || f.Cause == snapshot.QuotaExceeded
+		if memory := b.Traits(group).RefusalMemory; memory > 0 && isShortage {
+			f.RememberedUntil = at.Add(memory)
+		}
 		f.Said = snapshot.Quotation{}
 		// If several zones have failed, the request has only the message of the first one.
 		if first := st.LaunchFailure; first != nil && first.Zone == launch.LaunchFailure.Zone {

@@ -3,6 +3,7 @@ package state
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -59,8 +60,12 @@ func configuredTemplate(g v1alpha1.NodeGroup, listed catalog.InstanceType) cloud
 	return t
 }
 
+// karpenterRefusalMemory covers the three minutes for which Karpenter's AWS provider remembers a refusal, the ten seconds between the
+// sweeps of that memory, and the rounding of stored times.
+const karpenterRefusalMemory = 3*time.Minute + 11*time.Second
+
 var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
-	v1alpha1.ProviderKarpenter:           {DeletesNodesFirst: true, EquipsForPods: true},
+	v1alpha1.ProviderKarpenter:           {DeletesNodesFirst: true, EquipsForPods: true, RefusalMemory: karpenterRefusalMemory},
 	v1alpha1.ProviderProvisioningRequest: {HidesInstances: true, RemovesNodes: true, NeedsPods: true},
 	v1alpha1.ProviderUnschedulablePods: {
 		HidesInstances: true,

@@ -83,6 +83,7 @@ func formatBeneficiaries(gangs ...snapshot.ObjectRef) string {
 
 var causeNames = map[plan.Cause]string{
 	plan.NodeIdle:            "NodeIdle",
+	plan.NodeLeftOver:        "NodeLeftOver",
 	plan.NodeOrphaned:        "NodeOrphaned",
 	plan.NodeNotRegistered:   "NodeNotRegistered",
 	plan.NodeUnusable:        "NodeUnusable",

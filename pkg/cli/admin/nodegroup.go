@@ -65,6 +65,10 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	}
 	line("Price", "%s/h each, %s/h now", g.Price, g.Cost().Billed)
 	for _, r := range g.Reservations {
+		if r.Uncounted {
+			line("Reserved", "%s in %s, of unknown size; its nodes stay when idle", r.ID, r.Zone)
+			continue
+		}
 		line("Reserved", "%d free in %s from %s; its nodes stay when idle", r.Available, r.ID, date(r.Start))
 		if !r.DrainAt.IsZero() {
 			line("", "They are drained at %s", date(r.DrainAt))

@@ -34,9 +34,9 @@ func (l launch) whyRefused(ctx context.Context, claims []nodeClaim) (detail stri
 		}
 	}
 	name := l.namesExcept(launched)[0]
-	if detail = l.capacityEvent(ctx, name); detail == "" {
+	if detail = l.capacityEvent(ctx); detail == "" {
 		clock.Sleep(ctx, pollInterval) // Karpenter writes its events in the background.
-		detail = l.capacityEvent(ctx, name)
+		detail = l.capacityEvent(ctx)
 	}
 	if detail == "" {
 		detail = "Karpenter has deleted NodeClaim " + name + " without launching it; its log has the reason"
@@ -53,17 +53,25 @@ func (c *nodeClaim) launchError() *metav1.Condition {
 	return launched
 }
 
-// capacityEvent returns the message of the event by which Karpenter has refused a NodeClaim. It returns "" if there is none, or
-// if events cannot be read.
-func (l launch) capacityEvent(ctx context.Context, claim string) string {
+// capacityEvent returns the message of an event by which Karpenter has refused a NodeClaim of the launch. It returns "" if there is
+// none, or if events cannot be read. Only the NodeClaims that have reached EC2 name the cause, and the others are refused from memory.
+func (l launch) capacityEvent(ctx context.Context) (message string) {
 	events := &corev1.EventList{}
-	err := l.client.List(ctx, events, client.InNamespace(metav1.NamespaceDefault),
-		client.MatchingFields{"involvedObject.name": claim, "reason": "InsufficientCapacityError"})
-	if err != nil || len(events.Items) == 0 {
+	err := l.client.List(ctx, events, client.InNamespace(metav1.NamespaceDefault), client.MatchingFields{"reason": "InsufficientCapacityError"})
+	if err != nil {
 		return ""
 	}
-	return events.Items[len(events.Items)-1].Message
+	for _, e := range events.Items {
+		lacksCause := message == "" || strings.Contains(message, rememberedRefusal)
+		if lacksCause && strings.HasPrefix(e.InvolvedObject.Name, l.prefix) {
+			message = e.Message
+		}
+	}
+	return message
 }
+
+// rememberedRefusal is what Karpenter's AWS provider says if it has not asked EC2.
+const rememberedRefusal = "all requested instance types were unavailable"
 
 // knownErrors lists, in lower case, the EC2 error codes and the reasons that Karpenter's AWS provider reports.
 var knownErrors = []struct {

@@ -14,6 +14,7 @@ const (
 	GPUsUnhealthy
 	DriverFailed
 	InstanceInterrupted
+	NodeLeftOver // The instance is from a partial launch, and no work waits for it.
 
 	// The remaining causes are for ResizeWorkerGroup and SetMaxReplicas.
 

@@ -24,6 +24,8 @@ type LaunchFailure struct {
 
 	// Kept is how many of the Launched instances have not been returned.
 	Kept int
+	// Wasted counts the partial launches of the series whose kept instances were all terminated again.
+	Wasted int
 	// RememberedUntil is when the provider stops repeating the refusal. It is zero without ProviderTraits.RefusalMemory.
 	RememberedUntil time.Time
 

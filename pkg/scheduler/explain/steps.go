@@ -44,6 +44,8 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 		namespace, _, _ := strings.Cut(request, "/")
 		name := message.Private(namespace, message.Plain(request)).Or(message.Plain("a CapacityRequest"))
 		return message.Format("launched for %s, which no longer exists, and not registered after %s", name, scaling.OrphanTimeout)
+	case plan.NodeLeftOver:
+		return message.Plain("the cloud launched only a part of a purchase, and no workload can use that part")
 	case plan.NodeNotRegistered:
 		return message.Format("not registered within %s of its launch", g.ProvisionTimeout)
 	case plan.NodeUnusable:
