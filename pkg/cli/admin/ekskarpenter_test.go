@@ -26,7 +26,7 @@ func nodePool(name, families, spec string) string {
 
 func newKarpenter(instances *fakekarpenter.SimpleCloud, pools ...string) *fakekarpenter.Karpenter {
 	k := fakekarpenter.New(instances, func(string) time.Duration { return 0 })
-	k.Apply(fakekarpenter.NodePool("unused", "us-east-1a"))
+	k.Apply(fakekarpenter.NodePool("unused", "us-east-1a", "us-east-1b"))
 	for _, pool := range pools {
 		k.Apply("# YAML\n" + pool)
 	}
@@ -71,9 +71,9 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 		},
 	}
 	for name, tc := range map[string]struct {
-		group, limits, want string
-		refusal             error
-		ends, succeeds      bool
+		group, zone, limits, want string
+		refusal                   error
+		ends, succeeds            bool
 	}{
 		"cheapest type":      {want: "One g6.xlarge of node group ml-small-g6-xlarge", succeeds: true},
 		"name of the entry":  {group: "ml-small", want: "new is usable", succeeds: true},
@@ -82,6 +82,9 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 		"limit is used up":   {limits: "limits: {cpu: 2},", want: "would exceed limits.cpu of NodePool gpu"},
 		"static NodePool":    {limits: "replicas: 2,", want: "its NodePool has a fixed number of replicas"},
 		"refused":            {refusal: errors.New("not authorized"), want: "not authorized"},
+		"other zone":         {zone: "us-east-1b", refusal: errors.New("not authorized"), want: "in us-east-1b costs"},
+		"unknown zone":       {zone: "us-east-1z", want: "check --zone"},
+		"sold out":           {refusal: fakekarpenter.ErrInsufficientCapacity, want: "Choose one with --zone"},
 		"instance ends":      {ends: true, want: "its NodeClaim was deleted"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -98,7 +101,7 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 				if tc.ends {
 					kube, out.at, out.interrupt = kubefake.NewClientset(), "launch instance", func() { instances.Terminate(node.Spec.ProviderID) }
 				}
-				o := testLaunch{group: tc.group, yes: true, out: out, questions: out, karpenter: karpenter.New(k)}
+				o := testLaunch{group: tc.group, zone: tc.zone, yes: true, out: out, questions: out, karpenter: karpenter.New(k)}
 				if err := o.run(t.Context(), c, kube); (err == nil) != tc.succeeds || !strings.Contains(out.String(), tc.want) {
 					t.Errorf("got the error %v, want %q in:\n%s", err, tc.want, out)
 				}

@@ -72,13 +72,14 @@ Exit status: 0 all steps succeeded, 1 one failed or you declined, 255 error.`,
 	f.StringVar(&configPath, "config", "/etc/capmgr/config.yaml", "configuration file")
 	f.StringVar(&kubeconfig, "kubeconfig", "", "kubeconfig file (default: KUBECONFIG, or the pod's service account)")
 	f.StringVar(&o.group, "node-group", "", "node group to test (default: the cheapest one with GPUs)")
+	f.StringVar(&o.zone, "zone", "", "zone in which to launch (default: the first one of the node group)")
 	f.BoolVar(&o.yes, "yes", false, "launch without asking")
 	return cmd
 }
 
 // testLaunch has the flags and the progress of `capmgr eks test-launch`.
 type testLaunch struct {
-	group          string
+	group, zone    string
 	yes            bool
 	in             io.Reader
 	out, questions io.Writer
@@ -108,7 +109,7 @@ func (o *testLaunch) run(ctx context.Context, c *v1alpha1.Config, kube kubernete
 	}
 	o.stepBegan = time.Now()
 	cache := state.New(c)
-	offer, err := chooseGroup(ctx, c, cache, providers)
+	offer, err := o.chooseGroup(ctx, c, cache, providers)
 	o.report("read the node groups", err)
 	if o.failed || !o.confirm(ctx, offer) {
 		fmt.Fprintln(o.out, "Nothing was launched.")
@@ -146,7 +147,7 @@ func (o *testLaunch) candidates(ctx context.Context, file *v1alpha1.Config) (*v1
 }
 
 // chooseGroup returns the node group to test, in one of its zones.
-func chooseGroup(
+func (o *testLaunch) chooseGroup(
 	ctx context.Context, c *v1alpha1.Config, cache *state.Cache, providers map[v1alpha1.Provider]testlaunch.Provider,
 ) (_ *snapshot.NodeGroup, err error) {
 	if len(c.NodeGroups) == 0 {
@@ -173,6 +174,7 @@ func chooseGroup(
 	var groups []*snapshot.NodeGroup
 	for _, offer := range scaling.Offers(s) {
 		switch g := s.NodeGroup(offer.Group.Name); {
+		case o.zone != "" && offer.Group.Zone != o.zone && g.ObservationError == "":
 		case offer.Unavailable != scaling.Available:
 			err = errors.Join(err, fmt.Errorf("node group %s: %s", g.Name, explain.Unavailability(&offer)))
 		case g.PriceUnknown:
@@ -186,7 +188,7 @@ func chooseGroup(
 		}
 	}
 	if len(groups) == 0 {
-		return nil, err
+		return nil, cmp.Or(err, fmt.Errorf("no node group can launch in zone %s: check --zone", o.zone))
 	}
 	return slices.MinFunc(groups, func(a, b *snapshot.NodeGroup) int {
 		withGPUsFirst := cmp.Compare(min(b.Template.Allocatable.MilliGPU, 1), min(a.Template.Allocatable.MilliGPU, 1))
@@ -243,6 +245,9 @@ func (o *testLaunch) report(step string, err error) {
 	}
 	o.failed = true
 	fmt.Fprintf(o.out, "failed  %6s  %s: %v\n", took, step, err)
+	if errors.Is(err, cloud.ErrInsufficientCapacity) {
+		fmt.Fprintf(o.out, "%16s%s\n", "", "The manager would try other zones and instance types. Choose one with --zone or --node-group.")
+	}
 	if remedy := doctor.ExplainDenial(err); remedy != "" {
 		fmt.Fprintf(o.out, "%16s%s\n", "", remedy)
 	}
