@@ -119,6 +119,9 @@ func (r replica) assemble(ctx context.Context, pages *uiServer, addRole role) er
 	if err != nil {
 		return err
 	}
+	if err := r.addPricePoller(cluster, pages); err != nil {
+		return err
+	}
 	recorder := r.newRecorder(cluster)
 	standby := &loop.Standby{Cache: cluster.cache, Now: time.Now, Synced: cluster.waitForSync}
 	return errors.Join(r.mgr.Add(cluster), r.mgr.Add(standby), r.mgr.Add(recorder), pages.add(r.mgr, recorder),

@@ -71,7 +71,7 @@ func (u *uiServer) showScheduling(scheduling *loop.Loop, certificate *webhook.Ce
 	}
 	scheduling.Observe, u.Try = u.Record, u.try
 	u.routes.Handle("/", u.Handler())
-	u.routes.HandleFunc("POST "+AWSAccessPath, u.serveAWSAccess)
+	u.routes.HandleFunc("POST "+AWSAccessPath, u.forDoctor(u.checkCloudAccess))
 }
 
 // Start serves until ctx is done.

@@ -2,7 +2,6 @@ package state
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -38,6 +36,7 @@ func (b *groupBuilder) addNodeGroups() {
 	b.findLaunchFailures()
 	b.groupHistory.observeBootTimes(b.requests)
 	b.groups.listed.expire(b.snapshot.Now)
+	b.groups.agePrices(b.snapshot.Now)
 	for k := range b.config.NodeGroups {
 		config := &b.config.NodeGroups[k]
 		g := &snapshot.NodeGroup{
@@ -100,11 +99,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 	for _, limit := range observed.Limits {
 		g.ProviderLimits = append(g.ProviderLimits, snapshot.ProviderLimit(limit))
 	}
-	g.Price = snapshot.Dollars(math.Round(observed.PricePerHour * ptr.Deref(b.config.Pricing.DiscountFactor, 1) * 1e6))
-	if config.HourlyPrice != nil {
-		g.Price = snapshot.Dollars(config.HourlyPrice.Micros())
-	}
-	g.PriceUnknown = g.Price == 0 && config.HourlyPrice == nil
+	b.groups.setGroupPrice(g, config, observed)
 	buyers := map[string]string{} // This maps each CapacityRequest to its queue.
 	for _, r := range b.requests {
 		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue

@@ -108,9 +108,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 			n.Group, n.InstanceID = group, object.Name
 		}
 	}
-	if n.Group == "" {
-		n.Price = b.configuredPrice(object)
-	}
+	n.Price, n.PriceAssumed = b.groups.nodePrice(n)
 	n.UnusableReason = b.unusableReason(object, n)
 	if member.terminating {
 		n.UnusableReason = "its instance is terminating"

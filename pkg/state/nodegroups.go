@@ -22,6 +22,7 @@ type cloudCache struct {
 	sortedInstances map[string][]cloud.Instance // sortedInstances holds the instances of each group, sorted by ID.
 	members         map[string]member           // members is indexed by provider ID.
 	listed          recentInstances
+	prices          publishedPrices
 }
 
 func newCloudCache(t *tracker, s *settings, nodes *nodeCache) *cloudCache {

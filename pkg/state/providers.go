@@ -75,6 +75,11 @@ var providerTraits = map[v1alpha1.Provider]snapshot.ProviderTraits{
 	},
 }
 
+// takesPublishedPrice reports whether a group, which may be nil, would otherwise get its price from the catalog.
+func takesPublishedPrice(g *v1alpha1.NodeGroup) bool {
+	return g != nil && g.HourlyPrice == nil && g.Provider != v1alpha1.ProviderAWS
+}
+
 // Traits returns the traits of the provider of a node group.
 func (c *settings) Traits(group string) (traits snapshot.ProviderTraits) {
 	if g := c.NodeGroup(group); g != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -29,6 +30,8 @@ type SavedState struct {
 	NodeLosses map[string]NodeLoss `json:"nodeLosses,omitempty"`
 	// AbsentResources holds the declared resources that new nodes have lacked.
 	AbsentResources []AbsentResource `json:"absentResources,omitempty"`
+	// Prices holds the published prices that are in use.
+	Prices cloud.Prices `json:"prices,omitzero"`
 	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
 	// AutoscalerWaits records since when pods have been waiting for the cluster's own autoscaler.
@@ -67,6 +70,7 @@ func (c *Cache) Restore(saved SavedState) {
 		c.leaveStandby()
 		c.purchaseCache.recorded = slices.Clone(saved.Purchases)
 		c.priorityCache.known = saved.PriorityClasses
+		c.cloudCache.setPrices(saved.Prices)
 		c.history.restore(saved, c.config.NodeGroups)
 	})
 }
@@ -77,6 +81,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 	defer c.mu.Unlock()
 	saved := c.history.save(now)
 	saved.Purchases = c.purchaseCache.recentPurchases(now, c.purchaseCache.readRequests(now))
+	saved.Prices = c.cloudCache.savedPrices()
 	saved.DefaultQueue = c.config.DefaultQueue
 	saved.PriorityClasses = c.priorityCache.savedClasses()
 	return saved
@@ -86,7 +91,7 @@ func (c *Cache) SavedState(now time.Time) SavedState {
 func (c *Cache) IsSaved(saved SavedState, now time.Time) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.config.DefaultQueue == saved.DefaultQueue && c.history.isSaved(saved, now) &&
+	return c.config.DefaultQueue == saved.DefaultQueue && c.history.isSaved(saved, now) && c.cloudCache.prices.ReadAt.Equal(saved.Prices.ReadAt) &&
 		maps.Equal(c.priorityCache.savedClasses(), saved.PriorityClasses)
 }
 

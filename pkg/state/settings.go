@@ -5,7 +5,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
@@ -51,14 +50,4 @@ func (c *settings) groupByLabels(n *corev1.Node) string {
 		}
 	}
 	return ""
-}
-
-// configuredPrice returns the price of a node outside the node groups, or 0 if none is configured.
-func (c *settings) configuredPrice(n *corev1.Node) snapshot.Dollars {
-	for _, p := range c.config.Pricing.Nodes {
-		if labels.ValidatedSetSelector(p.NodeSelector).Matches(labels.Set(n.Labels)) {
-			return snapshot.Dollars(p.HourlyPrice.Micros())
-		}
-	}
-	return 0
 }

@@ -20,7 +20,7 @@ type Node struct {
 	// Price is the hourly price of a node outside the node groups, or of a node whose price depends on its zone. It is 0 for other nodes,
 	// and if no price is known.
 	Price Dollars
-	// PriceAssumed is true if Price comes from capmgr's own table.
+	// PriceAssumed is true if Price comes from capmgr's own table, or could not be read again.
 	PriceAssumed bool
 
 	Allocatable       Resources
@@ -216,8 +216,10 @@ type NodeGroup struct {
 	MaxIsReserved bool
 	// Price is the hourly price of one node.
 	Price Dollars
-	// PriceAssumed is true if Price comes from capmgr's own table.
+	// PriceAssumed is true if Price comes from capmgr's own table, or could not be read again.
 	PriceAssumed bool
+	// OnDemandPrice is what a Spot node with a published price would cost on demand. It is 0 for all other groups.
+	OnDemandPrice Dollars
 	// PriceUnknown is true if Price is 0 only because no price is known. Cost limits cannot be enforced then.
 	PriceUnknown       bool
 	ScaleDownAfterIdle time.Duration

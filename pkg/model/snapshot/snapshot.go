@@ -26,8 +26,6 @@ type Snapshot struct {
 
 	// CloudPollInterval is how often the cloud is read, and therefore how old the lists of instances may be.
 	CloudPollInterval time.Duration
-	// PricesReadAt is when the published prices were last read. It is zero if there are none.
-	PricesReadAt time.Time
 
 	Nodes            []*Node            // Nodes is sorted by name.
 	Gangs            []*Gang            // Gangs is sorted by ID.

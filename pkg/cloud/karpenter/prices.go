@@ -1,0 +1,120 @@
+package karpenter
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/util/scrape"
+)
+
+const (
+	// priceMetric is published by Karpenter's provider for AWS, in pkg/controllers/metrics.
+	priceMetric = "karpenter_cloudprovider_instance_type_offering_price_estimate"
+	metricsPort = "http-metrics"
+	maxReplicas = 5
+
+	// No instance costs less or more per hour. Karpenter publishes 0 for what EC2 does not sell.
+	minPrice, maxPrice = 0.0001, 10_000
+)
+
+// chartLabels are on all objects of Karpenter's Helm chart.
+var chartLabels = client.MatchingLabels{"app.kubernetes.io/name": "karpenter"}
+
+// priceLimits leave room for the usual 9,000 prices, and for the series that Karpenter publishes about every node and pod.
+var priceLimits = scrape.Limits{Timeout: 20 * time.Second, MaxBytes: 256 << 20, MaxSamples: 50_000}
+
+// ReadPrices reads the prices from the leader among Karpenter's pods in a namespace. Only the leader publishes any, so finding it takes
+// no permission for its Lease. Whoever can create pods in the namespace can set the prices.
+func ReadPrices(ctx context.Context, c client.Reader, namespace string) (cloud.Prices, error) {
+	if namespace == "" { // The list would include the pods of tenants.
+		return cloud.Prices{}, errors.New("pricing.karpenterNamespace is not set")
+	}
+	pods := &corev1.PodList{}
+	if err := c.List(ctx, pods, client.InNamespace(namespace), chartLabels); err != nil {
+		return cloud.Prices{}, fmt.Errorf("list the pods of Karpenter: %w", err)
+	}
+	running := slices.DeleteFunc(pods.Items, func(p corev1.Pod) bool { return metricsURL(&p) == "" })
+	if len(running) == 0 {
+		return cloud.Prices{}, fmt.Errorf("namespace %s has no ready pod of Karpenter with the port %s", namespace, metricsPort)
+	}
+	var failure error
+	for _, p := range running[:min(len(running), maxReplicas)] {
+		samples, err := scrape.Get(ctx, metricsURL(&p), priceLimits, priceMetric)
+		if prices := pricesOf(samples); len(prices) > 0 {
+			return cloud.Prices{ReadAt: time.Now(), ByType: prices}, nil
+		}
+		failure = cmp.Or(failure, err)
+	}
+	return cloud.Prices{}, cmp.Or(failure, fmt.Errorf("no pod of Karpenter in namespace %s publishes prices in %s", namespace, priceMetric))
+}
+
+// metricsURL returns "" unless a pod is ready. The address of a pod that has stopped may belong to a tenant's pod by now.
+func metricsURL(p *corev1.Pod) string {
+	isReady := slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+	if !isReady || p.DeletionTimestamp != nil || p.Status.PodIP == "" {
+		return ""
+	}
+	for _, c := range p.Spec.Containers {
+		for _, port := range c.Ports {
+			if port.Name == metricsPort {
+				return "http://" + net.JoinHostPort(p.Status.PodIP, fmt.Sprint(port.ContainerPort)) + "/metrics"
+			}
+		}
+	}
+	return ""
+}
+
+// pricesOf leaves out reserved capacity, whose nominal price only makes Karpenter prefer it.
+func pricesOf(samples []scrape.Sample) map[string]cloud.TypePrices {
+	isName := func(name string) bool { return name != "" && len(validation.IsValidLabelValue(name)) == 0 }
+	prices := map[string]cloud.TypePrices{}
+	for _, s := range samples {
+		instanceType, zone := s.Labels["instance_type"], s.Labels["zone"]
+		isPlausible := s.Value >= minPrice && s.Value <= maxPrice
+		if !isPlausible || !isName(instanceType) || !isName(zone) {
+			continue
+		}
+		t, known := prices[instanceType]
+		if !known {
+			t = cloud.TypePrices{OnDemand: map[string]float64{}, Spot: map[string]float64{}}
+		}
+		switch s.Labels["capacity_type"] {
+		case v1alpha1.CapacityTypeOnDemand:
+			t.OnDemand[zone], prices[instanceType] = s.Value, t
+		case v1alpha1.CapacityTypeSpot:
+			t.Spot[zone], prices[instanceType] = s.Value, t
+		}
+	}
+	return prices
+}
+
+// FindNamespace returns the namespace of Karpenter's controller, or "" unless there is exactly one. It goes by the ClusterRoleBindings of
+// the chart, because a tenant could imitate a pod or a Lease.
+func FindNamespace(ctx context.Context, c client.Reader) (namespace string, _ error) {
+	bindings := &rbacv1.ClusterRoleBindingList{}
+	if err := c.List(ctx, bindings, chartLabels); err != nil {
+		return "", fmt.Errorf("list the ClusterRoleBindings of Karpenter: %w", err)
+	}
+	for _, b := range bindings.Items {
+		for _, s := range b.Subjects {
+			if namespace = cmp.Or(namespace, s.Namespace); s.Kind == rbacv1.ServiceAccountKind && s.Namespace != namespace {
+				return "", nil
+			}
+		}
+	}
+	return namespace, nil
+}

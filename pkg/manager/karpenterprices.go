@@ -1,0 +1,76 @@
+package manager
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/go-logr/logr"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/util/clock"
+	"github.com/capmgr/capmgr/pkg/util/guard"
+)
+
+// PricesPath is where the manager tells `capmgr doctor` why it cannot read Karpenter's prices. The answer is a JSON string, which is
+// empty if it can.
+const PricesPath = "/doctor/prices"
+
+const (
+	priceInterval = 5 * time.Minute
+	priceRetry    = time.Minute
+	// priceTimeout applies to one attempt, with all of Karpenter's pods.
+	priceTimeout = 2 * time.Minute
+)
+
+// pricePoller reads Karpenter's prices in the background, so that no decision waits for them.
+type pricePoller struct {
+	read    func(context.Context) (cloud.Prices, error)
+	publish func(cloud.Prices)
+	log     logr.Logger
+
+	problem atomic.Pointer[string]
+}
+
+// addPricePoller adds the polling of prices, if the configuration says where Karpenter runs.
+func (r replica) addPricePoller(cluster *clusterState, pages *uiServer) error {
+	namespace := r.config.Pricing.KarpenterNamespace
+	p := &pricePoller{publish: cluster.cache.SetPrices, log: r.mgr.GetLogger().WithName("prices")}
+	p.read = func(ctx context.Context) (cloud.Prices, error) {
+		return karpenter.ReadPrices(ctx, r.mgr.GetAPIReader(), namespace)
+	}
+	pages.routes.HandleFunc("POST "+PricesPath, pages.forDoctor(func(context.Context) any { return p.problem.Load() }))
+	if namespace == "" {
+		p.problem.Store(new("its configuration has no pricing.karpenterNamespace"))
+		return nil
+	}
+	p.problem.Store(new("Karpenter has not answered yet"))
+	return r.mgr.Add(everyReplica(p.run))
+}
+
+func (p *pricePoller) run(ctx context.Context) error {
+	for ctx.Err() == nil {
+		clock.Sleep(ctx, p.poll(ctx))
+	}
+	return nil
+}
+
+// poll reads the prices once, and returns the time until the next attempt.
+func (p *pricePoller) poll(ctx context.Context) time.Duration {
+	ctx, cancel := context.WithTimeout(ctx, priceTimeout)
+	defer cancel()
+	prices, err := guard.Get("read prices", func() (cloud.Prices, error) { return p.read(ctx) })
+	if err == nil {
+		p.publish(prices)
+		p.problem.Store(new(""))
+		return priceInterval
+	}
+	before := p.problem.Swap(new(err.Error()))
+	if ptr.Deref(before, "") != err.Error() && !errors.Is(err, context.Canceled) {
+		p.log.Error(err, "Failed to read Karpenter's prices; using the last known or assumed ones")
+	}
+	return priceRetry
+}
