@@ -126,6 +126,9 @@ func (s screen) printTop() {
 		if m.Launched+m.Terminated > 0 {
 			money += fmt.Sprintf(". Last hour: %s launched, %d terminated", plan.Count(m.Launched, "node"), m.Terminated)
 		}
+		if m.Assumed > 0 {
+			money += ". Prices are assumed for " + plan.Count(m.Assumed, "node")
+		}
 		if m.Unknown > 0 {
 			money += fmt.Sprintf(". Not included: %s of unknown price", plan.Count(m.Unknown, "node"))
 		}

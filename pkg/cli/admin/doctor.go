@@ -89,6 +89,10 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		},
 		InspectGroups: groupInspector(config),
 		FindAbandoned: func(ctx context.Context) ([]cloud.AbandonedGroup, error) { return findAbandoned(ctx, c, config) },
+		PriceProblem: func(ctx context.Context) (problem string, err error) {
+			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.PricesPath, &problem)
+			return problem, err
+		},
 		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
 			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.AWSAccessPath, &access)
 			return access, err

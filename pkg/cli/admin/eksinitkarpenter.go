@@ -51,7 +51,11 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 	for _, pool := range list.Items {
 		names = append(names, pool.GetName())
 	}
-	return o.configureNodePools(ctx, karpenter.New(c), names)
+	if err := o.configureNodePools(ctx, karpenter.New(c), names); err != nil {
+		return err
+	}
+	o.configurePrices(ctx, c)
+	return nil
 }
 
 // gpuPool describes the instance types with GPUs that a NodePool allows.

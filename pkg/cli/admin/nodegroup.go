@@ -64,6 +64,9 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 		line("", "%s", text)
 	}
 	line("Price", "%s/h each, %s/h now", g.Price, g.Cost().Billed)
+	if g.PriceAssumed {
+		line("", "This price is assumed; capmgr doctor says why")
+	}
 	for _, r := range g.Reservations {
 		if r.Uncounted {
 			line("Reserved", "%s in %s, of unknown size; its nodes stay when idle", r.ID, r.Zone)

@@ -39,6 +39,8 @@ type Doctor struct {
 	FindAbandoned func(context.Context) ([]cloud.AbandonedGroup, error)
 	// AskManager returns the result of CheckAccess in the running manager.
 	AskManager func(context.Context) (Access, error)
+	// PriceProblem returns why the running manager cannot read Karpenter's prices, or "" if it can.
+	PriceProblem func(context.Context) (string, error)
 	// Leader returns the identity of the running leader, or "" if there is none.
 	Leader func(context.Context) (string, error)
 	Now    func() time.Time
@@ -108,7 +110,7 @@ func (d *Doctor) checks() []check {
 		{"manager", (*Doctor).checkManager},
 	}
 	if d.observes {
-		return append(checks, check{"observer", (*Doctor).checkObserver})
+		return append(checks, check{"observer", (*Doctor).checkObserver}, check{"prices", (*Doctor).checkPrices})
 	}
 	checks = append(checks, []check{
 		{"priority classes", (*Doctor).checkPriorityClasses},
@@ -137,7 +139,7 @@ func (d *Doctor) checks() []check {
 	if len(d.groupsOf(v1alpha1.ProviderUnschedulablePods)) > 0 {
 		checks = append(checks, check{"EKS Auto Mode", (*Doctor).checkAutoMode})
 	}
-	if len(d.groupsOf(v1alpha1.ProviderAWS)) < len(d.Config.NodeGroups) {
+	if len(d.groupsOf(v1alpha1.ProviderAWS)) < len(d.Config.NodeGroups) || d.Config.Pricing.KarpenterNamespace != "" {
 		checks = append(checks, check{"prices", (*Doctor).checkPrices})
 	}
 	if d.FindAbandoned != nil {

@@ -41,11 +41,12 @@ var now = time.Date(2026, 7, 20, 9, 0, 0, 0, time.UTC)
 // setup is a cluster and an AWS account. newSetup returns one as deploy/eks describes it, and each test changes one
 // thing.
 type setup struct {
-	config    *v1alpha1.Config
-	objects   map[string]client.Object // by kind/name
-	groups    []aws.GroupSettings
-	leader    string
-	karpenter *karpenter.Provider
+	config       *v1alpha1.Config
+	objects      map[string]client.Object // by kind/name
+	groups       []aws.GroupSettings
+	leader       string
+	karpenter    *karpenter.Provider
+	priceProblem string
 
 	denied         string // resource that capmgr's ServiceAccount may not access
 	webhookIsDown  bool
@@ -187,6 +188,7 @@ func (s *setup) run(t *testing.T) Report {
 	d := &Doctor{
 		Config: s.config, API: testAPI{builder.Build(), s}, Now: func() time.Time { return now },
 		Karpenter:      s.karpenter,
+		PriceProblem:   func(context.Context) (string, error) { return s.priceProblem, nil },
 		Leader:         func(context.Context) (string, error) { return s.leader, nil },
 		FindAutoscaler: func(context.Context) (string, error) { return "", nil },
 		AskManager:     func(context.Context) (Access, error) { return Access{}, nil },

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	appsv1 "k8s.io/api/apps/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -63,6 +65,7 @@ func (s *setup) useNodePool(t *testing.T, manifests string, answer error) {
 	s.objects["class"] = class
 	delete(s.objects, "node/gpu-1")
 	s.config.NodeGroups, s.config.Queues = nil, nil
+	s.config.Pricing.KarpenterNamespace = "karpenter"
 	for _, instanceType := range []string{"g5.xlarge", "g6.xlarge"} {
 		s.config.NodeGroups = append(s.config.NodeGroups, v1alpha1.NodeGroup{
 			Name: instanceType[:2], Provider: v1alpha1.ProviderKarpenter, InstanceType: instanceType, MaxNodes: new(int32(1)),
@@ -86,8 +89,7 @@ func TestNodePools(t *testing.T) {
 			replace: []string{"taints:", "requirements: [{key: karpenter.k8s.aws/instance-family, operator: In, values: [g6]}]\n      taints:"},
 			want:    []string{"error nodepool/gpu does not allow on-demand instances of type g5.xlarge"},
 		},
-		"no taint":     {replace: []string{"NoSchedule", "PreferNoSchedule"}, want: []string{"info nodepool/gpu has no taint"}},
-		"other region": {replace: []string{"us-east-1a", "eu-west-1a"}, want: []string{"info nodegroup/g5 is in eu-west-1a"}},
+		"no taint": {replace: []string{"NoSchedule", "PreferNoSchedule"}, want: []string{"info nodepool/gpu has no taint"}},
 		"Capacity Block": {
 			replace: []string{"status: {", `status: {capacityReservations: [{id: cr-1, instanceType: g5.xlarge, availabilityZone: us-east-1a},
   {id: cr-2, instanceType: g5.xlarge, availabilityZone: us-east-1a, reservationType: capacity-block}], `},
@@ -139,5 +141,30 @@ func TestAutoMode(t *testing.T) {
 	s.objects["node/gpu-1"].GetLabels()["eks.amazonaws.com/compute-type"] = "auto"
 	if got := s.run(t); !got.OK() || len(got.Findings) != 1 || got.Findings[0].Check != "EKS Auto Mode" {
 		t.Errorf("with the provider unschedulable-pods: got %+v", got.Findings)
+	}
+}
+
+func TestAssumedPrices(t *testing.T) {
+	for name, tc := range map[string]struct {
+		zone, runsIn, setting, problem string
+		want                           Severity
+	}{
+		"region of the catalog": {zone: "us-east-1a", runsIn: "karpenter", want: Info},
+		"other region":          {zone: "eu-west-1a", runsIn: "karpenter", want: Warning},
+		"Auto Mode":             {zone: "eu-west-1a", want: Info},
+		"unreachable":           {zone: "us-east-1a", setting: "karpenter", problem: "timeout", want: Warning},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSetup(t)
+			s.useNodePool(t, strings.ReplaceAll(nodePoolManifests, "us-east-1a", tc.zone), nil)
+			s.config.Pricing.KarpenterNamespace, s.priceProblem = tc.setting, tc.problem
+			s.objects["binding"] = &rbacv1.ClusterRoleBinding{
+				ObjectMeta: metav1.ObjectMeta{Name: "karpenter-core", Labels: map[string]string{"app.kubernetes.io/name": "karpenter"}},
+				Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Namespace: tc.runsIn}},
+			}
+			if got := s.run(t).Findings; len(got) != 1 || got[0].Severity != tc.want || !strings.Contains(got[0].Message, "prices are assumed") {
+				t.Errorf("%s: got %+v", name, got)
+			}
+		})
 	}
 }

@@ -259,6 +259,9 @@ func moneyOf(in Input) Money {
 			if i.State == snapshot.InstanceTerminating {
 				continue
 			}
+			if g.PriceAssumed {
+				m.Assumed++
+			}
 			if g.PriceUnknown {
 				m.Unknown++
 			}

@@ -101,6 +101,8 @@ type Money struct {
 	IdleNodes  int              `json:"idleNodes"`
 	// Unknown counts the nodes that are left out because their price is not known.
 	Unknown int `json:"unknown,omitempty"`
+	// Assumed counts the nodes whose price is neither configured nor current.
+	Assumed int `json:"assumed,omitempty"`
 
 	// Launched and Terminated count the nodes of the last hour. Terminations from before the manager started are missing.
 	Launched   int `json:"launched"`
