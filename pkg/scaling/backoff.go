@@ -56,7 +56,7 @@ func (b Backoff) Active() bool { return !b.Until.IsZero() }
 // That zone must get its turn once the quota is free again. The pause after the partial launch is extended to allow for this, because
 // otherwise the same partial launch would come first every time.
 func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Time {
-	end := f.Last.Add(pauseAfter(f))
+	end := latest(f.Last.Add(pauseAfter(f)), earliestRetry(f))
 	if f.Launched == 0 || f.Cause == snapshot.QuotaExceeded {
 		return end
 	}
@@ -111,7 +111,7 @@ func (o *Offer) backOff(now time.Time) {
 	for _, f := range o.Group.LaunchFailures {
 		switch retry := f.Last.Add(reservedPause); {
 		case o.reserved == nil || !now.Before(endOfPause(f, o.Group.LaunchFailures)):
-		case f.Cause != snapshot.InsufficientCapacity && f.Cause != snapshot.QuotaExceeded:
+		case f.Cause != snapshot.InsufficientCapacity && f.Cause != snapshot.QuotaExceeded, !f.RememberedUntil.IsZero():
 			o.reserved = nil
 		case f.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
 			o.reserved, o.Until = nil, retry
@@ -127,9 +127,9 @@ func (o *Offer) offerDelivered(now time.Time) {
 		switch {
 		case !now.Before(endOfPause(f, o.Group.LaunchFailures)):
 		case f.Cause == snapshot.InsufficientCapacity:
-			most, from = min(most, f.Launched), latest(from, f.Last.Add(returnTime))
+			most, from = min(most, f.Launched-f.Kept), latest(from, latest(f.Last.Add(returnTime), f.RememberedUntil))
 		case f.Cause == snapshot.QuotaExceeded:
-			most, from = min(most, f.Launched), latest(from, f.Last.Add(shutdownTime))
+			most, from = min(most, f.Launched-f.Kept), latest(from, f.Last.Add(shutdownTime))
 		default:
 			return
 		}
