@@ -28,6 +28,7 @@ type group struct {
 	serial             int
 	outOfCapacityUntil time.Time // Launches fail until this time.
 	available          int       // This many instances can be launched nevertheless.
+	stock              int       // If it is not 0, Karpenter gets no instance while the group has this many.
 	throttledUntil     time.Time // Launches are throttled until this time.
 	min                int       // minimum size in the configuration
 	lastLost           time.Time // when an instance was last lost

@@ -244,7 +244,7 @@ func (w *world) checkDurations(alive time.Duration) {
 				delete(w.unusedFor, i.id)
 				continue
 			}
-			if w.isOutcomeUnknown(w.groups[name], i) {
+			if w.isOutcomeUnknown(w.groups[name], i) || w.isKept(i) {
 				continue
 			}
 			w.unusedFor[i.id] += alive

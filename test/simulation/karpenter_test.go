@@ -80,7 +80,8 @@ func (n *nodeClaims) Launch(c *fakekarpenter.Claim) (string, error) {
 	if w.tokens[r.Token] == nil {
 		w.tokens[r.Token] = &launch{request: r}
 	}
-	if time.Now().Before(g.outOfCapacityUntil) && g.available == 0 {
+	isSoldOut := time.Now().Before(g.outOfCapacityUntil) && g.available == 0
+	if isSoldOut || (g.stock > 0 && len(g.instances) >= g.stock) {
 		w.tokens[r.Token].err = cloud.ErrInsufficientCapacity
 		return "", fakekarpenter.ErrInsufficientCapacity
 	}
