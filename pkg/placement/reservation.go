@@ -13,7 +13,7 @@ type Reservation struct {
 	Gang      *gang.Info
 	Start     time.Time          // This is when the gang is expected to start, or zero if that is unknown.
 	LatestEnd time.Time          // Work that ends by then may use the capacity.
-	Spare     snapshot.Resources // This is the part of the node that the gang does not need.
+	LeftOver  snapshot.Resources // This is the part of the node that the gang does not need.
 	Preempts  bool               // The gang can evict lower-priority work of its queue at any time.
 }
 
@@ -21,7 +21,7 @@ type Reservation struct {
 func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
 	r, g := n.Reservation, s.Gang
 	switch {
-	case p.RequestOn(n.Node).FitsIn(r.Spare) || g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
+	case p.RequestOn(n.Node).FitsIn(r.LeftOver) || g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
 		return true
 	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
 		return false

@@ -165,7 +165,7 @@ func TestBackfill(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			m, j := newModel([]*snapshot.Node{newNode("a", 4)})
-			reservation := placement.Reservation{Gang: owner, Spare: resources(1, 16), Preempts: !test.delayed}
+			reservation := placement.Reservation{Gang: owner, LeftOver: resources(1, 16), Preempts: !test.delayed}
 			if test.start > 0 {
 				reservation.Start, reservation.LatestEnd = now.Add(test.start), now.Add(test.start)
 			}

@@ -33,8 +33,9 @@ func (d *decision) settleBelowMinimum() {
 // gang that has never had its minimum cannot be doing any work, so it is stopped. Any other gang keeps running, unless it can restart
 // elsewhere or other gangs can make better use of its capacity. Giving up some of its own elastic pods harms it least, so that comes first.
 func (d *decision) stopBelowMinimum(o *facts.Outcome) {
-	if o.BelowMinimumGrace < 0 || o.Finishing || o.End != nil ||
-		len(o.Running) == 0 || o.HasMinimum || d.victims.OfGang[o.ID] > 0 {
+	runsInPart := len(o.Running) > 0 && !o.HasMinimum
+	isLeaving := o.Finishing || o.End != nil || d.victims.OfGang[o.ID] > 0
+	if !runsInPart || isLeaving || o.BelowMinimumGrace < 0 {
 		return
 	}
 	if due := d.awaitsPodsUntil(o); due.IsZero() || d.now.Before(due) {
@@ -56,7 +57,7 @@ func (d *decision) stopBelowMinimum(o *facts.Outcome) {
 // now take the place of the gang's own elastic pods. If the alternative is a restart, it is also worth looking at other work again: the gangs
 // that got capacity after this gang's turn may have freed some, or may have taken their queue above its quota.
 func (d *decision) regainMinimum(o *facts.Outcome) bool {
-	if !lacksCapacity(o) || d.outOfBudget() {
+	if !lacksCapacity(o) || d.isTruncated() {
 		return false
 	}
 	item := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}
@@ -100,14 +101,15 @@ func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 	return l.Kind == scaling.MaxNodesOfGroup && slices.ContainsFunc(l.Group.Instances, func(i snapshot.Instance) bool {
 		n := d.snapshot.Node(i.Node)
-		return i.IsGoing() || n != nil && (n.Cordoned || n.Draining || n.Interruption != "") && n.RemovalBlocked == ""
+		isLeaving := n != nil && (n.Cordoned || n.Draining || n.Interruption != "")
+		return i.IsGoing() || (isLeaving && n.RemovalBlocked == "")
 	})
 }
 
 // replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get
 // the capacity in the order of their queues.
 func (d *decision) replace(o *facts.Outcome) {
-	if o.NonPreemptible || o.LacksQuota || d.outOfBudget() {
+	if o.NonPreemptible || o.LacksQuota || d.isTruncated() {
 		return
 	}
 	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
@@ -136,10 +138,12 @@ func (d *decision) replace(o *facts.Outcome) {
 func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result) {
 	var gained snapshot.Resources
 	d.queues.Retry()
-	for item := d.queues.Pop(); item != nil && !d.outOfBudget(); item = d.queues.Pop() {
+	for item := d.queues.Pop(); item != nil && !d.isTruncated(); item = d.queues.Pop() {
 		g := item.Gang
 		o := d.outcomes[g]
-		if o != nil && o.Result.Holds || !g.MayPreempt || g.LacksQuota || !g.VictimsEvictedAt.IsZero() || d.blocked(item) != nil {
+		hasPlace := o != nil && o.Result.Holds
+		mayPreempt := g.MayPreempt && !g.LacksQuota && g.VictimsEvictedAt.IsZero()
+		if hasPlace || !mayPreempt || d.blocked(item) != nil {
 			continue
 		}
 		result := d.take(item, func(w way) bool { return w == way{upTo: placement.Terminating} })

@@ -59,7 +59,7 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)
 	}
 	s.HourlyCost = d.market.HourlyCostSince(changes)
-	if d.outOfBudget() {
+	if d.isTruncated() {
 		return s, nil
 	}
 	return s, purchase.Steps()

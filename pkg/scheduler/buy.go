@@ -18,7 +18,7 @@ func (d *decision) buy(item *queue.Item, w way) facts.Result {
 	if d.failed[item.Gang.ID] { // The back-off for the failed purchase only shows up in the next snapshot.
 		return facts.Result{Reason: plan.BackingOff, Cause: facts.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
-	if d.outOfBudget() {
+	if d.isTruncated() {
 		return facts.Result{}
 	}
 	// A gang that restarts counts against the limit itself until its new nodes are usable.

@@ -175,7 +175,8 @@ func (d *decision) abandonPurchase(b *snapshot.CapacityRequest, result facts.Res
 		d.updateRequest(b, plan.RequestReleased, facts.RestIsFreed, nil)
 		return
 	}
-	if d.failed[b.Gang] || result.Nodes == nil || isBadLuck && result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod) {
+	nodesSuit := result.Nodes == nil || (isBadLuck && result.Nodes.Domain == nil && d.wouldFit(b, result.Nodes.Pod))
+	if d.failed[b.Gang] || nodesSuit {
 		d.updateRequest(b, plan.RequestReleased, facts.RestTaken, nil)
 		return
 	}

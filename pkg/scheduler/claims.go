@@ -181,6 +181,7 @@ func (d *decision) satisfyItem(c claim, item *queue.Item) bool {
 func (d *decision) scopeOf(c claim, item *queue.Item) scope {
 	g := item.Gang
 	hasBought := item.Unit == nil && d.purchases[g.ID] != nil
+	hasReserved := item.Unit == nil && c == planned
 	isOverdue := c == planned && d.preemptionDelay(g) > 0 && d.evictsFirst(g)
 	return func(w way) bool {
 		switch {
@@ -191,7 +192,7 @@ func (d *decision) scopeOf(c claim, item *queue.Item) scope {
 		case w.evicts:
 			return hasBought && w.upTo == placement.Booting
 		case w.upTo == placement.Booting:
-			return !isOverdue && (w.promised || hasBought || (c == planned && item.Unit == nil))
+			return !isOverdue && (w.promised || hasBought || hasReserved)
 		}
 		return w.promised || (simple(w) && c != purchased)
 	}

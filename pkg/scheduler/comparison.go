@@ -38,8 +38,8 @@ func (d *decision) priceBest(c *comparison, refusal *facts.Result) price {
 	return c.price
 }
 
-// isCheaper makes an attempt the best one if it is the first or costs less, and reports whether it did.
-func (d *decision) isCheaper(c *comparison, w way, found *facts.Result) bool {
+// keepIfCheaper makes an attempt the best one if it is the first or costs less, and reports whether it did.
+func (d *decision) keepIfCheaper(c *comparison, w way, found *facts.Result) bool {
 	if c.best.Holds {
 		p := d.priceOf(c, w, found)
 		switch {
@@ -124,8 +124,9 @@ const largeGroup = 100
 // the limit only lets it replace a node with an equal one, it can at best find slightly better victims, and a large group has given the
 // eviction many to choose from already.
 func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
-	return l.Kind == scaling.MaxNodesOfGroup && l.ProviderLimit == "" && len(l.Group.Instances) > largeGroup &&
-		len(l.Group.Zones) == 0 && item.Gang.Topology == nil
+	isSizeOfGroup := l.Kind == scaling.MaxNodesOfGroup && l.ProviderLimit == ""
+	nodesAreEqual := len(l.Group.Zones) == 0 && item.Gang.Topology == nil
+	return isSizeOfGroup && nodesAreEqual && len(l.Group.Instances) > largeGroup
 }
 
 func stopsGang(v *preempt.Victim) bool { return v.Whole && !v.Gang.IsAbandoned() }

@@ -90,7 +90,9 @@ func (d *decision) calm() bool {
 		return false
 	}
 	for _, o := range d.outcomes {
-		if len(o.Bind) > 0 || o.PlannedPods > 0 || o.Next != nil || !cannotUseFreeNodes(o.Result.Reason) && o.Result.OverBudget == nil {
+		grows := len(o.Bind) > 0 || o.PlannedPods > 0 || o.Next != nil
+		waitsForNodes := !cannotUseFreeNodes(o.Result.Reason) && o.Result.OverBudget == nil
+		if grows || waitsForNodes {
 			return false
 		}
 	}
@@ -123,8 +125,8 @@ func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 				continue
 			}
 			n := d.snapshot.Node(i.Node)
-			if n != nil && n.Usable && !n.Draining && n.RemovalBlocked == "" && n.IdleSince.IsZero() &&
-				(d.isExpensive(n) || !slices.ContainsFunc(n.Pods, hasToStay)) {
+			isRemovable := n != nil && n.Usable && !n.Draining && n.RemovalBlocked == ""
+			if isRemovable && n.IdleSince.IsZero() && (d.isExpensive(n) || !slices.ContainsFunc(n.Pods, hasToStay)) {
 				nodes = append(nodes, n)
 			}
 		}

@@ -12,15 +12,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// spareCapacity maps the nodes on which an item will run to the capacity that the item leaves unused there.
-type spareCapacity = map[*placement.Node]snapshot.Resources
+// leftOverCapacity maps the nodes on which an item will run to the capacity that the item leaves unused there.
+type leftOverCapacity = map[*placement.Node]snapshot.Resources
 
 // plannedStart returns the running gang after whose end an item is expected to fit, and the nodes that the item will then use. It returns
 // nil if the item does not fit even after all gangs with a known end have ended.
 //
 // It doubles the number of ended gangs until the item fits, and then bisects. The running time therefore depends on how many gangs have to
 // end, and not on how many are running.
-func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spareCapacity) {
+func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed leftOverCapacity) {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	ending := d.endingGangs()
 	for tooFew, enough := 0, len(ending)+1; tooFew+1 < enough; {
@@ -30,25 +30,25 @@ func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed spar
 				d.nodes.Evict(p, 1)
 			}
 		}
-		spare := d.placedSoon(item)
-		if spare == nil {
+		leftOver := d.placedSoon(item)
+		if leftOver == nil {
 			tooFew = n // These gangs stay evicted for the next attempt.
 			continue
 		}
-		enough, after, placed = n, ending[n-1], spare
+		enough, after, placed = n, ending[n-1], leftOver
 		d.journal.Rollback(checkpoint)
 	}
 	return after, placed
 }
 
 // placedSoon returns where an item would run once the terminating pods are gone, or nil if it would not fit.
-func (d *decision) placedSoon(item *queue.Item) spareCapacity {
+func (d *decision) placedSoon(item *queue.Item) leftOverCapacity {
 	defer d.journal.Rollback(d.journal.Checkpoint())
 	changes := len(d.nodes.Changes)
 	if !d.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
 		return nil
 	}
-	return d.spare(changes, (*placement.Node).FreeSoon)
+	return d.leftOver(changes, (*placement.Node).FreeSoon)
 }
 
 // Runtimes are estimates, so a gang still counts as ending for a while after its expected end. Otherwise, a small delay

@@ -42,8 +42,9 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		evictions[k].Destinations = append(evictions[k].Destinations, d.destinationsOf(e)...)
 		// With Ray's autoscaler, there is no resize that would drain the workers, so the eviction has to drain them. A non-preemptible
 		// beneficiary does not wait for that drain.
-		drains := e.Interrupted || e.Gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole &&
-			(e.Beneficiary == nil || !e.Beneficiary.NonPreemptible)
+		isUrgent := e.Beneficiary != nil && e.Beneficiary.NonPreemptible
+		shrinksAutoscaled := e.Gang.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && !e.Whole
+		drains := e.Interrupted || (shrinksAutoscaled && !isUrgent)
 		for _, p := range e.Pods {
 			if removed[p.UID] {
 				continue

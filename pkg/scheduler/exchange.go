@@ -76,7 +76,8 @@ func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []
 		}
 		checkpoint := d.journal.Checkpoint()
 		mayBeNeeded := len(room.Freed) == 0 || slices.ContainsFunc(v.Pods, isInTheWay) || d.nodes.DependsOnOthers(item.Pods...)
-		if d.preemption.Spare(v); mayBeNeeded {
+		d.preemption.Spare(v)
+		if mayBeNeeded {
 			without, ok := d.findRoom(item, others)
 			if !ok {
 				d.journal.Rollback(checkpoint)
@@ -95,7 +96,7 @@ func (d *decision) neededForRoom(item *queue.Item, victims []*preempt.Victim) []
 // findRoom tries out whether an item could buy its nodes once the leaving pods are gone and empty nodes are terminated. It prefers the
 // nodes of the earlier victims, and changes nothing.
 func (d *decision) findRoom(item *queue.Item, victims []*preempt.Victim) (scaling.Room, bool) {
-	if d.market == nil || d.outOfBudget() {
+	if d.market == nil || d.isTruncated() {
 		return scaling.Room{}, false
 	}
 	defer d.journal.Rollback(d.journal.Checkpoint())

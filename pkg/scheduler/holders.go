@@ -88,7 +88,9 @@ func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders [
 // canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
 // or starts it on nodes that were bought for it.
 func (d *decision) canGiveWay(o *facts.Outcome) bool {
-	if o.GaveWay || heldBy(o).IsZero() || o.Purchase != nil && o.Purchase.Pods() != nil || d.buyers[o.ID] && len(o.Bind) > 0 {
+	buys := o.Purchase != nil && o.Purchase.Pods() != nil
+	startsOnBought := d.buyers[o.ID] && len(o.Bind) > 0
+	if o.GaveWay || heldBy(o).IsZero() || buys || startsOnBought {
 		return false
 	}
 	return !slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })

@@ -29,7 +29,7 @@ func (d *decision) improve() {
 	}
 	for _, o := range d.sortedOutcomes() {
 		d.takeBackPurchase(o)
-		if len(d.made) > 0 && len(o.Bind) <= maxRearrangedPods && !d.outOfBudget() {
+		if len(d.made) > 0 && len(o.Bind) <= maxRearrangedPods && !d.isTruncated() {
 			for _, n := range slices.Backward(d.nodes.RunningOnlyFor(o.Bind)) {
 				d.takeBackNode(o, n)
 			}

@@ -31,7 +31,7 @@ func (d *decision) mayStopWork(item *queue.Item) bool {
 // mayEvict reports whether anything at all may be evicted for an item now.
 func (d *decision) mayEvict(item *queue.Item) bool {
 	g := item.Gang
-	if len(d.victims.ByGang) == 0 || !g.MayPreempt || d.outOfBudget() {
+	if len(d.victims.ByGang) == 0 || !g.MayPreempt || d.isTruncated() {
 		return false
 	}
 	if g.PreemptionDelay > 0 && !d.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {

@@ -54,9 +54,9 @@ func (d *decision) awaitsLimitCorrection(item *queue.Item) bool {
 	return isAbove && (d.purchases[g.ID] != nil || !d.hasPassed(since.Add(snapshot.CorrectionTime)))
 }
 
-// sparingWarmNodes leaves out the terminations of idle nodes if a queue that keeps nodes warm has just gone missing. Warm nodes have usually
+// exceptWarmNodes leaves out the terminations of idle nodes if a queue that keeps nodes warm has just gone missing. Warm nodes have usually
 // been idle for long, so they would be terminated at once. Without the queue, it is not known which of the idle nodes they are.
-func (d *decision) sparingWarmNodes(terminations []plan.Step) []plan.Step {
+func (d *decision) exceptWarmNodes(terminations []plan.Step) []plan.Step {
 	isRecent := func(name string) bool {
 		return !d.hasPassed(d.snapshot.MissingQueues[name].Add(snapshot.CorrectionTime))
 	}

@@ -19,7 +19,7 @@ import (
 // If that place is on new nodes, the gang keeps running until they are usable, so that it loses nothing if the cloud refuses them. mayBuy is
 // false when that time has come.
 func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
-	if !o.Restartable || !lacksCapacity(o) || d.outOfBudget() {
+	if !o.Restartable || !lacksCapacity(o) || d.isTruncated() {
 		return false
 	}
 	checkpoint, before, evictions := d.journal.Checkpoint(), d.victims.Evicted, len(d.evictions)
@@ -64,7 +64,8 @@ func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 	defer delete(d.outcomes, again)
 	result := d.take(item, func(w way) bool {
 		// The new pods are created when the old ones are gone, so they can neither start now nor be shown to the autoscaler.
-		return simple(w) && !onlyFree(w) && !w.asksAutoscaler && (mayBuy || w.upTo == placement.Terminating)
+		needsPods := onlyFree(w) || w.asksAutoscaler
+		return simple(w) && !needsPods && (mayBuy || w.upTo == placement.Terminating)
 	})
 	// The gang's own nodes may be what keeps it from buying others. It then has to leave them first.
 	if mayBuy && !result.Holds && result.OverBudget == nil && d.holdRoom(item) {
@@ -99,6 +100,10 @@ func (d *decision) hasBoughtForRestart(g *gang.Info) bool {
 // that only has to evict other work for the rest of its missing pods is not restarted, and neither is a gang that lacks only elastic pods.
 func (d *decision) restartOnPurchase(missing *queue.Item) bool {
 	g := missing.Gang
-	return g.WasComplete && missing.Unit == nil && !g.Finishing && len(g.Running) > 0 && g.BelowMinimumGrace >= 0 &&
-		!d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace)) && !d.getsRoom(missing) && d.restart(d.outcome(g), false)
+	hasLostPods := g.WasComplete && missing.Unit == nil && !g.Finishing && len(g.Running) > 0
+	isDue := g.BelowMinimumGrace >= 0 && !d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace))
+	if !hasLostPods || !isDue || d.getsRoom(missing) {
+		return false
+	}
+	return d.restart(d.outcome(g), false)
 }

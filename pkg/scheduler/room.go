@@ -36,7 +36,7 @@ func (d *decision) makeRoom() scaling.Room {
 // because they are equal to it.
 func (d *decision) keepRoomFor(first *queue.Item) {
 	for _, item := range append([]*queue.Item{first}, d.skippedFor(first.Gang)...) {
-		if own, _ := d.divide(item); d.outOfBudget() || !d.trialPurchase(item.Gang).KeepRoom(own.Pods) {
+		if own, _ := d.divide(item); d.isTruncated() || !d.trialPurchase(item.Gang).KeepRoom(own.Pods) {
 			return
 		}
 	}
@@ -101,7 +101,7 @@ func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
 	scaling.SortByUse(empty, func(name string) bool { return kept[name] })
 
 	for _, r := range limited {
-		if d.outOfBudget() {
+		if d.isTruncated() {
 			break
 		}
 		if room, ok := d.roomFor(r, empty); ok {

@@ -26,7 +26,7 @@ func (d *decision) keepOrTerminateNodes() {
 	terminations, next := scaling.IdleNodesToTerminate(d.snapshot, d.nodes.Notable, func(name string) bool {
 		return spare.kept[name] || room.Needed[name]
 	})
-	terminations = d.sparingWarmNodes(terminations)
+	terminations = d.exceptWarmNodes(terminations)
 	d.requeueAt(next)
 	d.requeueAt(d.market.Limits.RetryAt)
 	early := d.market.NodesToTerminateEarly(room, d.reachedLimits(), terminations)

@@ -121,7 +121,7 @@ func (d *decision) mayUse(item *queue.Item, w way) bool {
 	case w.unshared:
 		return d.market != nil && mayWaitForUnshared(item) && g.PurchaseAttempts < maxUnsharedAttempts
 	case w.rearranges:
-		return !d.outOfBudget()
+		return !d.isTruncated()
 	case !w.evicts:
 		return true
 	case w.upTo == placement.Purchased && (d.market == nil || d.failed[g.ID]):

@@ -130,8 +130,8 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 	if o == nil {
 		o = &facts.Outcome{Info: g, Open: g.FirstUnits, Result: facts.Result{Reason: plan.Running}}
 	}
-	if o.Result.Reason != plan.Running || g.End != nil ||
-		!g.HasMinimum && len(o.Bind) == 0 || d.now.Before(g.Ray.FieldConflictUntil) {
+	runs := o.Result.Reason == plan.Running && g.End == nil && (g.HasMinimum || len(o.Bind) > 0)
+	if !runs || d.now.Before(g.Ray.FieldConflictUntil) {
 		return nil
 	}
 	if d.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {

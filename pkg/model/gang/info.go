@@ -113,13 +113,10 @@ func New(g *snapshot.Gang) *Info {
 	i.Minimum = i.Minimum.Max(i.MissingRequest)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
-	i.Started = !i.Settled && (i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 ||
-		i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero())
-	if i.Invalid == "" && !i.Deleted && i.End == nil && !i.EqualNodes && (!i.Suspended || i.AwaitsResume) &&
-		len(i.Running) == 0 && len(i.NotCreated) == 0 && i.PurchaseAttempts == 0 &&
-		i.StartBackoffUntil.IsZero() && i.Preemptions == 0 && i.VictimsEvictedAt.IsZero() &&
-		i.Ray.ResumedAt.IsZero() && !i.HasReservation && i.PreemptedFor == "" && i.PodSetHash != "" &&
-		i.PreemptionDelay == 0 && !i.HasPreemptionDelay && !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim) {
+	wasServed := i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero()
+	isUnderWay := i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || wasServed
+	i.Started = !i.Settled && isUnderWay
+	if !wasServed && i.isLikeAnyOther() {
 		hash := i.PodSetHash
 		for k := range g.Groups {
 			hash += " " + g.Groups[k].Name
@@ -156,6 +153,18 @@ func New(g *snapshot.Gang) *Info {
 		i.Requested = snapshot.Resources{}
 	}
 	return i
+}
+
+// isLikeAnyOther reports whether nothing but its PodSet decides what happens to a pending gang.
+func (i *Info) isLikeAnyOther() bool {
+	isActive := !i.Deleted && i.End == nil && (!i.Suspended || i.AwaitsResume)
+	isPending := i.Invalid == "" && len(i.Running) == 0 && len(i.NotCreated) == 0 && i.PodSetHash != ""
+	hasHistory := i.PurchaseAttempts > 0 || !i.StartBackoffUntil.IsZero() || i.Preemptions > 0 || i.PreemptedFor != ""
+	hasOwnRules := i.EqualNodes || i.PreemptionDelay != 0 || i.HasPreemptionDelay
+	if !isActive || !isPending || hasHistory || hasOwnRules {
+		return false
+	}
+	return !slices.ContainsFunc(i.Missing, (*snapshot.Pod).LacksClaim)
 }
 
 // classify divides the pods of one group into running, missing and elastic ones.
