@@ -14,40 +14,40 @@ import (
 
 // nextAhead returns the next elastic unit of a gang that is waiting for the nodes of its minimum, or nil if there is none. The search
 // starts at the given position in Info.Elastic.
-func (d *decision) nextAhead(o *facts.Outcome, position int) *queue.Item {
+func (tu *turns) nextAhead(o *facts.Outcome, position int) *queue.Item {
 	if o.Result.Reason != plan.WaitingForNodes || (o.Result.Progress == nil && !o.Result.AwaitsAutoscaler()) {
 		return nil
 	}
-	if item := d.nextUnit(o, position); item != nil && !item.Unit.Opportunistic {
+	if item := tu.nextUnit(o, position); item != nil && !item.Unit.Opportunistic {
 		return item
 	}
 	return nil
 }
 
 // pushAhead adds the gang's next such unit to its queue, so that nodes can be bought for the unit when its turn comes.
-func (d *decision) pushAhead(o *facts.Outcome) {
-	if item := d.nextAhead(o, 0); item != nil {
-		d.queues.Push(item)
+func (tu *turns) pushAhead(o *facts.Outcome) {
+	if item := tu.nextAhead(o, 0); item != nil {
+		tu.queues.Push(item)
 	}
 }
 
 // scheduleAhead holds capacity for an elastic unit of a gang that is still waiting for nodes, and reports whether it found any. Nothing is
 // bound or evicted for the unit until the minimum runs.
-func (d *decision) scheduleAhead(item *queue.Item, within scope) bool {
-	if !d.isPermitted(item) {
+func (tu *turns) scheduleAhead(item *queue.Item, within scope) bool {
+	if !tu.rules.isPermitted(item) {
 		return false
 	}
-	result := d.take(item, within)
+	result := tu.chooser.take(item, within)
 	if result.Holds {
-		d.recordUnit(d.outcome(item.Gang), item.Unit, result)
+		tu.recordUnit(tu.outcome(item.Gang), item.Unit, result)
 	}
 	return result.Holds
 }
 
 // scopeAhead returns the ways of an elastic unit whose gang is still waiting for nodes. It buys nothing if a purchase or the autoscaler has
 // already failed the gang, because the minimum may then never start.
-func (d *decision) scopeAhead(g *gang.Info) scope {
-	mayBuy := !d.hasFailedPurchase(g, d.now) && d.autoscalerWaits.Of(g, nil).Timeouts == 0
+func (tu *turns) scopeAhead(g *gang.Info) scope {
+	mayBuy := !tu.rules.hasFailedPurchase(g, tu.now) && tu.autoscalerWaits.Of(g, nil).Timeouts == 0
 	return func(w way) bool {
 		return w.asksAutoscaler || w == way{upTo: placement.Booting} || (mayBuy && w == way{upTo: placement.Purchased})
 	}

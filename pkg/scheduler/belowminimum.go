@@ -15,57 +15,67 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
+// recovery handles running gangs that lose pods or nodes.
+type recovery struct {
+	*decision
+	rules    *rules
+	promises *promises
+	finder   *finder
+	chooser  *chooser
+	turns    *turns
+}
+
 // settleBelowMinimum handles the gangs that still lack pods of their minimum after all turns.
-func (d *decision) settleBelowMinimum() {
+func (rc *recovery) settleBelowMinimum() {
 	var below []*facts.Outcome
-	for _, o := range d.outcomes {
+	for _, o := range rc.outcomes {
 		if !o.BelowMinimumSince.IsZero() {
 			below = append(below, o)
 		}
 	}
 	slices.SortFunc(below, func(a, b *facts.Outcome) int { return cmp.Compare(a.ID, b.ID) })
 	for _, o := range below {
-		d.stopBelowMinimum(o)
+		rc.stopBelowMinimum(o)
 	}
 }
 
 // stopBelowMinimum decides what happens to a gang that runs with fewer pods than its minimum and finds no capacity for the missing pods. A
 // gang that has never had its minimum cannot be doing any work, so it is stopped. Any other gang keeps running, unless it can restart
 // elsewhere or other gangs can make better use of its capacity. Giving up some of its own elastic pods harms it least, so that comes first.
-func (d *decision) stopBelowMinimum(o *facts.Outcome) {
+func (rc *recovery) stopBelowMinimum(o *facts.Outcome) {
 	runsInPart := len(o.Running) > 0 && !o.HasMinimum
-	isLeaving := o.Finishing || o.End != nil || d.victims.OfGang[o.ID] > 0
+	isLeaving := o.Finishing || o.End != nil || rc.victims.OfGang[o.ID] > 0
 	if !runsInPart || isLeaving || o.BelowMinimumGrace < 0 {
 		return
 	}
-	if due := d.awaitsPodsUntil(o); due.IsZero() || d.now.Before(due) {
-		d.requeueAt(due)
+	if due := rc.awaitsPodsUntil(o); due.IsZero() || rc.now.Before(due) {
+		rc.requeueAt(due)
 		return
 	}
 	if o.WasComplete {
-		if !d.regainMinimum(o) && !d.restart(o, true) {
-			d.replace(o)
+		if !rc.regainMinimum(o) && !rc.restart(o, true) {
+			rc.replace(o)
 		}
 		return
 	}
-	if victim := d.preemption.EvictGang(o.Info); victim != nil {
-		d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
+	if victim := rc.preemption.EvictGang(o.Info); victim != nil {
+		rc.evictions = append(rc.evictions, facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
 	}
 }
 
 // regainMinimum tries once more to place a gang's missing pods beside its running ones, and reports whether that is possible. The pods may
 // now take the place of the gang's own elastic pods. If the alternative is a restart, it is also worth looking at other work again: the gangs
 // that got capacity after this gang's turn may have freed some, or may have taken their queue above its quota.
-func (d *decision) regainMinimum(o *facts.Outcome) bool {
-	if !lacksCapacity(o) || d.isTruncated() {
+func (rc *recovery) regainMinimum(o *facts.Outcome) bool {
+	if !lacksCapacity(o) || rc.isTruncated() {
 		return false
 	}
 	item := &queue.Item{Gang: o.Info, Pods: o.Missing, Request: o.MissingRequest}
-	looksAgain := o.Restartable && d.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil
-	result := d.take(item, func(w way) bool { return w.shrinks || (looksAgain && onUsableNodes(w)) })
+	looksAgain := o.Restartable && rc.queues.Exceeded(o.Info, item.Request, queue.Allocated) == nil
+	result := rc.chooser.take(item, func(w way) bool { return w.shrinks || (looksAgain && onUsableNodes(w)) })
 	if result.Holds {
-		d.separateEquivalents([]facts.Result{result})
-		d.record(item, result)
+		rc.turns.separateEquivalents([]facts.Result{result})
+		rc.turns.record(item, result)
 	}
 	return result.Holds
 }
@@ -81,16 +91,16 @@ const podReplacementTimeout = 11 * time.Minute
 
 // awaitsPodsUntil returns how long a gang may wait for its missing pods before it is stopped. It returns zero if capacity for the pods is
 // on its way, in which case the gang keeps waiting.
-func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
+func (rc *recovery) awaitsPodsUntil(o *facts.Outcome) time.Time {
 	unavailable := o.Result.Unavailable
 	switch {
 	case o.Result.Holds, o.Result.Reason == plan.WaitingForNodes, o.AwaitsRoom,
-		unavailable != nil && unavailable.Limit != nil && d.isReplaced(unavailable.Limit),
-		unavailable != nil && unavailable.WaitsForRoom() && d.awaitsRoom(o.Result.Item):
+		unavailable != nil && unavailable.Limit != nil && rc.isReplaced(unavailable.Limit),
+		unavailable != nil && unavailable.WaitsForRoom() && rc.finder.awaitsRoom(o.Result.Item):
 		return time.Time{}
-	case d.keepsPurchase(o.Info):
+	case rc.rules.keepsPurchase(o.Info):
 		return time.Time{}
-	case o.WasComplete && (len(o.NotCreated) > 0 || d.isHeldUpByQueue(o.Info)):
+	case o.WasComplete && (len(o.NotCreated) > 0 || rc.rules.isHeldUpByQueue(o.Info)):
 		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
 	}
 	return o.BelowMinimumSince.Add(o.BelowMinimumGrace)
@@ -98,9 +108,9 @@ func (d *decision) awaitsPodsUntil(o *facts.Outcome) time.Time {
 
 // isReplaced reports whether a node group is at its maximum size only because of a node that is on its way out. Once that node is gone, a
 // replacement can be bought.
-func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
+func (rc *recovery) isReplaced(l *scaling.ExceededLimit) bool {
 	return l.Kind == scaling.MaxNodesOfGroup && slices.ContainsFunc(l.Group.Instances, func(i snapshot.Instance) bool {
-		n := d.snapshot.Node(i.Node)
+		n := rc.snapshot.Node(i.Node)
 		isLeaving := n != nil && (n.Cordoned || n.Draining || n.Interruption != "")
 		return i.IsGoing() || (isLeaving && n.RemovalBlocked == "")
 	})
@@ -108,47 +118,47 @@ func (d *decision) isReplaced(l *scaling.ExceededLimit) bool {
 
 // replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get
 // the capacity in the order of their queues.
-func (d *decision) replace(o *facts.Outcome) {
-	if o.NonPreemptible || o.LacksQuota || d.isTruncated() {
+func (rc *recovery) replace(o *facts.Outcome) {
+	if o.NonPreemptible || o.LacksQuota || rc.isTruncated() {
 		return
 	}
-	checkpoint, before := d.journal.Checkpoint(), d.victims.Evicted
-	victim := d.preemption.EvictGang(o.Info)
+	checkpoint, before := rc.journal.Checkpoint(), rc.victims.Evicted
+	victim := rc.preemption.EvictGang(o.Info)
 	if victim == nil {
 		return
 	}
-	started := d.startInPlace(victim)
-	if started == nil || d.evictsTooMany(before) {
-		d.journal.Rollback(checkpoint)
+	started := rc.startInPlace(victim)
+	if started == nil || rc.finder.evictsTooMany(before) {
+		rc.journal.Rollback(checkpoint)
 		return
 	}
-	d.separateEquivalents(started)
+	rc.turns.separateEquivalents(started)
 	for _, r := range started {
-		d.record(r.Item, r)
+		rc.turns.record(r.Item, r)
 	}
 	e := facts.Eviction{Victim: victim, Beneficiary: started[0].Item.Gang, Reason: explain.ForReplacements(started)}
 	if len(started) == 1 {
 		e.Item = started[0].Item
 	}
-	d.evictions = append(d.evictions, e)
+	rc.evictions = append(rc.evictions, e)
 }
 
 // startInPlace places the waiting gangs that can start once a victim is gone. It returns nil if together they use less than the victim
 // does, measured in the victim's dominant resource.
-func (d *decision) startInPlace(victim *preempt.Victim) (started []facts.Result) {
+func (rc *recovery) startInPlace(victim *preempt.Victim) (started []facts.Result) {
 	var gained snapshot.Resources
-	d.queues.Retry()
-	for item := d.queues.Pop(); item != nil && !d.isTruncated(); item = d.queues.Pop() {
+	rc.queues.Retry()
+	for item := rc.queues.Pop(); item != nil && !rc.isTruncated(); item = rc.queues.Pop() {
 		g := item.Gang
-		o := d.outcomes[g]
+		o := rc.outcomes[g]
 		hasPlace := o != nil && o.Result.Holds
 		mayPreempt := g.MayPreempt && !g.LacksQuota && g.VictimsEvictedAt.IsZero()
-		if hasPlace || !mayPreempt || d.blocked(item) != nil {
+		if hasPlace || !mayPreempt || rc.rules.blocked(item) != nil {
 			continue
 		}
-		result := d.take(item, func(w way) bool { return w == way{upTo: placement.Terminating} })
+		result := rc.chooser.take(item, func(w way) bool { return w == way{upTo: placement.Terminating} })
 		if !result.Holds {
-			d.popEquivalent(item)
+			rc.turns.popEquivalent(item)
 			continue
 		}
 		result.Victims = []*preempt.Victim{victim}

@@ -23,19 +23,19 @@ const (
 
 // blocked returns the reason why an item cannot be scheduled no matter how much capacity there is. It returns nil if there is no such
 // reason.
-func (d *decision) blocked(item *queue.Item) *facts.Result {
+func (ru *rules) blocked(item *queue.Item) *facts.Result {
 	g := item.Gang
-	d.current = g.Gang // Every attempt to schedule a gang begins here.
-	if d.victims.OfGang[g.ID] > 0 && g.End == nil {
+	ru.current = g.Gang // Every attempt to schedule a gang begins here.
+	if ru.victims.OfGang[g.ID] > 0 && g.End == nil {
 		return &facts.Result{Reason: plan.Preempted, Cause: facts.BeingEvicted, Gang: g, Provisional: true}
 	}
-	if r := d.notAdmitted(g); r != nil {
+	if r := ru.notAdmitted(g); r != nil {
 		return r
 	}
 	if item.Unit == nil {
 		var limit *queue.Exceeded
 		if knowsMinimum(g) {
-			limit = d.queues.Exceeded(g, g.Minimum, queue.Nothing)
+			limit = ru.queues.Exceeded(g, g.Minimum, queue.Nothing)
 		}
 		switch {
 		case limit != nil && limit.Quota:
@@ -46,25 +46,25 @@ func (d *decision) blocked(item *queue.Item) *facts.Result {
 			return &facts.Result{Reason: plan.UnmanagedPods, Cause: facts.OtherScheduler, Gang: g}
 		case len(g.NotCreated) > 0:
 			// KubeRay copies the annotations of a RayService to each new cluster, so that one starts with the status of the last.
-			isNew := (g.LastStatus == "" || g.RootOwner.Kind == "RayService") && !d.hasPassed(g.Created.Add(podCreationGrace))
+			isNew := (g.LastStatus == "" || g.RootOwner.Kind == "RayService") && !ru.hasPassed(g.Created.Add(podCreationGrace))
 			return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingPods, Gang: g, Provisional: isNew}
 		}
 	}
-	if r := d.budgetSpent(g, item.Unit); r != nil {
+	if r := ru.accounts.budgetSpent(g, item.Unit); r != nil {
 		return r
 	}
-	if len(d.snapshot.DeviceClasses) > 0 && slices.ContainsFunc(item.Pods, d.hasOverdueClaim) {
+	if len(ru.snapshot.DeviceClasses) > 0 && slices.ContainsFunc(item.Pods, ru.hasOverdueClaim) {
 		return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingClaim, Gang: g}
 	}
-	if d.now.Before(g.StartBackoffUntil) {
-		d.requeueAt(g.StartBackoffUntil)
+	if ru.now.Before(g.StartBackoffUntil) {
+		ru.requeueAt(g.StartBackoffUntil)
 		if g.StartFailure.Action == snapshot.BindPod {
 			return &facts.Result{Reason: plan.BindRejected, Cause: facts.StartFailed, Gang: g}
 		}
 		return &facts.Result{Reason: plan.BackingOff, Cause: facts.StartFailed, Gang: g}
 	}
-	if deleted := d.snapshot.ShortLivedPods[g.Namespace]; item.Unit == nil && len(deleted) >= maxShortLivedPods {
-		if until := deleted[len(deleted)-maxShortLivedPods].Add(shortLivedWindow); !d.hasPassed(until) {
+	if deleted := ru.snapshot.ShortLivedPods[g.Namespace]; item.Unit == nil && len(deleted) >= maxShortLivedPods {
+		if until := deleted[len(deleted)-maxShortLivedPods].Add(shortLivedWindow); !ru.hasPassed(until) {
 			return &facts.Result{
 				Reason:      plan.BackingOff,
 				Cause:       facts.ShortLivedPods,
@@ -116,4 +116,9 @@ func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
 		}
 	}
 	return nil
+}
+
+// isPermitted reports whether an item could start if it had capacity.
+func (ru *rules) isPermitted(item *queue.Item) bool {
+	return ru.blocked(item) == nil && ru.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil
 }

@@ -12,39 +12,39 @@ import (
 
 // fillBuffer places the pods that a CapacityBuffer stands for on the capacity that is left, and buys nodes for the pods that do not fit. It
 // buys nothing if the decision has used up its work budget.
-func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.Step) {
+func (fl *fleet) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.Step) {
 	b := gang.New(buffer.Gang)
 	s := plan.BufferStatus{Buffer: b.Ref(), Queue: b.Queue, Default: buffer.IsDefault()}
-	if r := d.notAdmitted(b); r != nil {
-		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
+	if r := fl.notAdmitted(b); r != nil {
+		s.NotReady, s.Reason, s.Message = true, r.Reason, fl.explainer.Text(r)
 		return s, nil
 	}
-	pods, changes := d.podsOfBuffer(buffer), len(d.nodes.Changes)
+	pods, changes := fl.podsOfBuffer(buffer), len(fl.nodes.Changes)
 	if len(pods) == 0 {
 		return s, nil
 	}
-	if spent := d.budgets.Spent(b.Queue); spent != nil { // The buffer's nodes would be charged to the queue.
-		r := d.overBudget(facts.OverBudget{Budget: *spent})
-		s.NotReady, s.Reason, s.Message = true, r.Reason, d.explainer.Text(r)
+	if spent := fl.budgets.Spent(b.Queue); spent != nil { // The buffer's nodes would be charged to the queue.
+		r := fl.accounts.overBudget(facts.OverBudget{Budget: *spent})
+		s.NotReady, s.Reason, s.Message = true, r.Reason, fl.explainer.Text(r)
 		return s, nil
 	}
 	s.Pods, s.Free = len(pods), len(pods)
-	purchase := d.market.NewPurchase(b, d.queues.Path(b.Queue))
-	mayBuy := d.mayBuyFor(buffer, b)
+	purchase := fl.market.NewPurchase(b, fl.queues.Path(b.Queue))
+	mayBuy := fl.mayBuyFor(buffer, b)
 	isAffordable := func() bool {
 		orders, _ := purchase.Orders()
-		return (mayBuy || len(orders) == 0) && d.market.MayCost(buffer, d.market.HourlyCostSince(changes))
+		return (mayBuy || len(orders) == 0) && fl.market.MayCost(buffer, fl.market.HourlyCostSince(changes))
 	}
-	checkpoint := d.journal.Checkpoint()
+	checkpoint := fl.journal.Checkpoint()
 	var why *scaling.Unavailable
 	// A purchase would rather add nodes than use several zones, which is not worth it if the existing nodes are enough.
-	fits, err := d.nodes.Place(pods, placement.Search{UpTo: placement.Purchased, Gang: b})
+	fits, err := fl.nodes.Place(pods, placement.Search{UpTo: placement.Purchased, Gang: b})
 	if !fits && err == nil {
 		why, err = purchase.Add(pods)
 	}
 	if why != nil || err != nil || !isAffordable() { // Unlike a gang, a buffer is also useful if only some of its pods get capacity.
-		d.journal.Rollback(checkpoint)
-		s.Free, why, err = d.addEach(purchase, pods, isAffordable)
+		fl.journal.Rollback(checkpoint)
+		s.Free, why, err = fl.addEach(purchase, pods, isAffordable)
 	}
 	if why == nil && err == nil {
 		s.Pods = s.Free
@@ -53,13 +53,13 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 		r := facts.Result{Reason: plan.BackingOff, Err: err}
 		if err == nil {
 			r.Reason, r.Unavailable = reasonOfUnavailable(why), why
-			r.Nodes, r.Err = d.nodes.Diagnose(pods[s.Free], placement.Search{UpTo: placement.Purchased, Gang: b})
-			d.requeueAt(why.Until())
+			r.Nodes, r.Err = fl.nodes.Diagnose(pods[s.Free], placement.Search{UpTo: placement.Purchased, Gang: b})
+			fl.requeueAt(why.Until())
 		}
-		s.Reason, s.Message = r.Reason, d.explainer.Text(&r)
+		s.Reason, s.Message = r.Reason, fl.explainer.Text(&r)
 	}
-	s.HourlyCost = d.market.HourlyCostSince(changes)
-	if d.isTruncated() {
+	s.HourlyCost = fl.market.HourlyCostSince(changes)
+	if fl.isTruncated() {
 		return s, nil
 	}
 	return s, purchase.Steps()
@@ -69,34 +69,34 @@ func (d *decision) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan
 //
 // Nobody has asked for the default buffer, so it has to be careful. It buys nothing that its queue would not be allowed to use. It also
 // buys nothing under a limit on new nodes per hour, because terminating its nodes would not give that allowance back.
-func (d *decision) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
+func (fl *fleet) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
 	if !buffer.IsDefault() {
 		return true
 	}
-	for limits := range scaling.AllLimitsOf(d.snapshot, d.queues.Path(b.Queue)) {
+	for limits := range scaling.AllLimitsOf(fl.snapshot, fl.queues.Path(b.Queue)) {
 		if limits.MaxNewNodesPerHour != nil {
 			return false
 		}
 	}
-	return d.snapshot.Limits.MaxNewNodesPerHour == nil && d.queues.Exceeded(b, b.Groups[0].Request, queue.Allocated) == nil
+	return fl.snapshot.Limits.MaxNewNodesPerHour == nil && fl.queues.Exceeded(b, b.Groups[0].Request, queue.Allocated) == nil
 }
 
 // addEach adds pods to a purchase one at a time, for as long as that is possible and affordable. It returns how many pods it has added, and
 // why the next one could not be added.
-func (d *decision) addEach(p *scaling.Purchase, pods []*snapshot.Pod, isAffordable func() bool) (int, *scaling.Unavailable, error) {
+func (fl *fleet) addEach(p *scaling.Purchase, pods []*snapshot.Pod, isAffordable func() bool) (int, *scaling.Unavailable, error) {
 	for k := range pods {
-		checkpoint := d.journal.Checkpoint()
+		checkpoint := fl.journal.Checkpoint()
 		if why, err := p.Add(pods[k : k+1]); why != nil || err != nil || !isAffordable() {
-			d.journal.Rollback(checkpoint)
+			fl.journal.Rollback(checkpoint)
 			return k, why, err
 		}
 	}
 	return len(pods), nil, nil
 }
 
-func (d *decision) podsOfBuffer(b snapshot.Buffer) []*snapshot.Pod {
-	size, next := d.market.BufferSize(b)
-	d.requeueAt(next)
+func (fl *fleet) podsOfBuffer(b snapshot.Buffer) []*snapshot.Pod {
+	size, next := fl.market.BufferSize(b)
+	fl.requeueAt(next)
 	pods := make([]*snapshot.Pod, size)
 	for k := range pods {
 		pods[k] = new(*b.Groups[0].Template)

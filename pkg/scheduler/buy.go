@@ -14,35 +14,35 @@ import (
 )
 
 // buy places an item's pods on new nodes that are bought for them, together with any existing and booting nodes.
-func (d *decision) buy(item *queue.Item, w way) facts.Result {
-	if d.failed[item.Gang.ID] { // The back-off for the failed purchase only shows up in the next snapshot.
+func (fi *finder) buy(item *queue.Item, w way) facts.Result {
+	if fi.failed[item.Gang.ID] { // The back-off for the failed purchase only shows up in the next snapshot.
 		return facts.Result{Reason: plan.BackingOff, Cause: facts.PurchaseFailed, Gang: item.Gang, Provisional: true}
 	}
-	if d.isTruncated() {
+	if fi.isTruncated() {
 		return facts.Result{}
 	}
 	// A gang that restarts counts against the limit itself until its new nodes are usable.
-	if limit := d.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil && item.Gang.RestartOf == nil {
-		return d.awaitLimit(item, limit)
+	if limit := fi.queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil && item.Gang.RestartOf == nil {
+		return awaitLimit(item, limit)
 	}
 	if w.unshared {
-		return d.buyUnshared(item)
+		return fi.buyUnshared(item)
 	}
-	if d.hasUnusedNodeFor(item) {
-		progress := d.purchases[item.Gang.ID]
+	if fi.hasUnusedNodeFor(item) {
+		progress := fi.purchases[item.Gang.ID]
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Progress: progress, ETA: progress.ETA}
 	}
-	return d.addToPurchase(item)
+	return fi.addToPurchase(item)
 }
 
 // buyUnshared buys nodes for an item alone.
-func (d *decision) buyUnshared(item *queue.Item) facts.Result {
-	o := d.outcome(item.Gang)
+func (fi *finder) buyUnshared(item *queue.Item) facts.Result {
+	o := fi.outcome(item.Gang)
 	before := o.Purchase
-	d.journal.Record(func() { o.Purchase = before })
-	o.Purchase = d.newPurchase(item.Gang)
+	fi.journal.Record(func() { o.Purchase = before })
+	o.Purchase = fi.newPurchase(item.Gang)
 	o.Purchase.OwnNodes = true
-	found := d.buy(item, way{upTo: placement.Purchased})
+	found := fi.buy(item, way{upTo: placement.Purchased})
 	if found.Purchase == nil {
 		return facts.Result{}
 	}
@@ -52,24 +52,24 @@ func (d *decision) buyUnshared(item *queue.Item) facts.Result {
 // hasUnusedNodeFor reports whether the item's gang has already bought a node that has none of its pods yet and that may suit the item. Not
 // everything is known about a node before it registers, so the pods may only appear not to fit there. They wait for that node, because
 // otherwise every decision would buy another one.
-func (d *decision) hasUnusedNodeFor(item *queue.Item) bool {
-	if d.purchases[item.Gang.ID] == nil {
+func (fi *finder) hasUnusedNodeFor(item *queue.Item) bool {
+	if fi.purchases[item.Gang.ID] == nil {
 		return false
 	}
-	unused, known := d.unusedNodes[item.Gang.ID]
+	unused, known := fi.unusedNodes[item.Gang.ID]
 	if !known {
-		unused = d.groupsWithUnusedNodes(item.Gang)
-		d.unusedNodes[item.Gang.ID] = unused
+		unused = fi.groupsWithUnusedNodes(item.Gang)
+		fi.unusedNodes[item.Gang.ID] = unused
 	}
 	return slices.ContainsFunc(unused, func(g *snapshot.NodeGroup) bool {
-		return g.Template == nil || d.nodes.Suits(item.Pods[0], g.Template)
+		return g.Template == nil || fi.nodes.Suits(item.Pods[0], g.Template)
 	})
 }
 
 // groupsWithUnusedNodes returns the node groups in which a gang has bought a node that has none of the gang's pods yet.
-func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeGroup) {
-	nodes := d.nodesOf(g, d.nodes.PlacedSince(0, g.ID))
-	for _, b := range d.snapshot.CapacityRequests {
+func (fi *finder) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeGroup) {
+	nodes := fi.nodesOf(g, fi.nodes.PlacedSince(0, g.ID))
+	for _, b := range fi.snapshot.CapacityRequests {
 		if b.Gang != g.ID {
 			continue
 		}
@@ -80,7 +80,7 @@ func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeG
 					used[n.Name] = true
 				}
 			}
-			if group := d.snapshot.NodeGroup(part.Group); group != nil && len(used) < part.Count {
+			if group := fi.snapshot.NodeGroup(part.Group); group != nil && len(used) < part.Count {
 				groups = append(groups, group.In(part.Zone))
 			}
 		}
@@ -88,55 +88,42 @@ func (d *decision) groupsWithUnusedNodes(g *gang.Info) (groups []*snapshot.NodeG
 	return groups
 }
 
-func (d *decision) newPurchase(g *gang.Info) *scaling.Purchase {
-	return d.market.NewPurchase(g, d.queues.Path(g.Queue))
-}
-
-// purchaseOf returns the purchase that this decision makes for a gang. The purchase may still be empty.
-func (d *decision) purchaseOf(g *gang.Info) *scaling.Purchase {
-	o := d.outcome(g)
-	if o.Purchase == nil {
-		o.Purchase = d.newPurchase(g)
-	}
-	return o.Purchase
-}
-
 // addToPurchase adds nodes for an item's pods to their gang's purchase, within the scaling limits.
-func (d *decision) addToPurchase(item *queue.Item) facts.Result {
-	if d.market == nil {
+func (fi *finder) addToPurchase(item *queue.Item) facts.Result {
+	if fi.market == nil {
 		return facts.Result{}
 	}
-	unavailable, err := d.purchaseOf(item.Gang).Add(item.Pods)
+	unavailable, err := fi.purchaseOf(item.Gang).Add(item.Pods)
 	switch {
 	case err != nil:
 		return failure(err)
 	case unavailable != nil:
-		return d.awaitCloud(unavailable)
+		return fi.awaitCloud(unavailable)
 	}
-	return d.awaitPurchase(item)
+	return fi.awaitPurchase(item)
 }
 
 // awaitCloud returns the result for pods whose nodes cannot be bought now, and asks for another decision when that may have changed.
-func (d *decision) awaitCloud(u *scaling.Unavailable) facts.Result {
-	d.requeueAt(u.Until())
-	for k := range d.market.Offers { // A node group may help in combination with others, although the result names another obstacle.
-		d.requeueAt(d.market.Offers[k].RetryAt)
-		d.requeueAt(d.market.Offers[k].Until)
+func (fi *finder) awaitCloud(u *scaling.Unavailable) facts.Result {
+	fi.requeueAt(u.Until())
+	for k := range fi.market.Offers { // A node group may help in combination with others, although the result names another obstacle.
+		fi.requeueAt(fi.market.Offers[k].RetryAt)
+		fi.requeueAt(fi.market.Offers[k].Until)
 	}
 	return facts.Result{Reason: reasonOfUnavailable(u), Unavailable: u, ETA: u.Until()}
 }
 
 // awaitPurchase returns the result for an item whose pods were placed as part of their gang's purchase.
-func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
-	if d.spoilsExchange(item.Gang) {
+func (fi *finder) awaitPurchase(item *queue.Item) facts.Result {
+	if fi.spoilsExchange(item.Gang) {
 		return facts.Result{}
 	}
-	purchase := d.purchaseOf(item.Gang)
+	purchase := fi.purchaseOf(item.Gang)
 	orders, ready := purchase.Orders()
 	if len(orders) == 0 { // The pods fit on the nodes that this decision buys for other gangs.
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
-	if retry := d.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
+	if retry := fi.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
 		return facts.Result{Reason: plan.BackingOff, ETA: retry}
 	}
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: purchase, ETA: ready}
@@ -144,9 +131,9 @@ func (d *decision) awaitPurchase(item *queue.Item) facts.Result {
 
 // retryOnRejected returns the earliest time at which the pods can be tried again on a node whose kubelet recently rejected similar pods. It
 // returns zero if no such node has room for them.
-func (d *decision) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
-	for _, n := range d.nodes.Notable {
-		node := d.nodes.ByName[n.Name]
+func (fi *finder) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
+	for _, n := range fi.nodes.Notable {
+		node := fi.nodes.ByName[n.Name]
 		if len(n.KubeletRejections) == 0 || node == nil {
 			continue
 		}
@@ -179,14 +166,14 @@ func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 
 // completePurchase is for a minimum whose booting nodes are no longer enough, for example because it has grown. It places the pods that
 // fit, and buys nodes for the others unless the way is partial.
-func (d *decision) completePurchase(item *queue.Item, w way) facts.Result {
+func (fi *finder) completePurchase(item *queue.Item, w way) facts.Result {
 	rest := *item
 	rest.Pods = slices.Clone(item.Pods)
-	for _, search := range []placement.Search{{Pinned: d.promised, AnyDomain: true}, {}} {
+	for _, search := range []placement.Search{{Pinned: fi.promises.promised, AnyDomain: true}, {}} {
 		search.UpTo, search.Gang = placement.Booting, item.Gang
 		rest.Pods = slices.DeleteFunc(rest.Pods, func(p *snapshot.Pod) (ok bool) {
 			if search.Pinned == nil || search.Pinned[p] != nil {
-				ok, _ = d.nodes.Place([]*snapshot.Pod{p}, search)
+				ok, _ = fi.nodes.Place([]*snapshot.Pod{p}, search)
 			}
 			return ok
 		})
@@ -194,8 +181,11 @@ func (d *decision) completePurchase(item *queue.Item, w way) facts.Result {
 	if w.partial || len(rest.Pods) == 0 {
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
-	w.promised = false
-	found := d.attempt(&rest, w, nil)
+	buy := fi.buy
+	if w.evicts {
+		buy = fi.evict
+	}
+	found := buy(&rest, w)
 	if found.Purchase == nil {
 		return facts.Result{}
 	}

@@ -30,18 +30,18 @@ type comparison struct {
 }
 
 // priceBest returns the price of the best way so far. At the first call, its changes must be in the model.
-func (d *decision) priceBest(c *comparison, refusal *facts.Result) price {
+func (pc *pricer) priceBest(c *comparison, refusal *facts.Result) price {
 	if c.rates == nil {
-		c.rates = d.ratesOf(c, refusal)
-		c.price = d.priceOf(c, c.way, &c.best)
+		c.rates = pc.ratesOf(c, refusal)
+		c.price = pc.priceOf(c, c.way, &c.best)
 	}
 	return c.price
 }
 
 // keepIfCheaper makes an attempt the best one if it is the first or costs less, and reports whether it did.
-func (d *decision) keepIfCheaper(c *comparison, w way, found *facts.Result) bool {
+func (pc *pricer) keepIfCheaper(c *comparison, w way, found *facts.Result) bool {
 	if c.best.Holds {
-		p := d.priceOf(c, w, found)
+		p := pc.priceOf(c, w, found)
 		switch {
 		case w.exchanges:
 			c.choice = choiceBetween(p, c.price)
@@ -74,44 +74,44 @@ func choiceBetween(waiting, evicting price) *facts.Choice {
 
 // mayWin reports whether a way is allowed and could be cheaper than the best one so far. Searches are expensive, so this rules out what
 // it can without one.
-func (d *decision) mayWin(c *comparison, w way, refusal *facts.Result) bool {
+func (pc *pricer) mayWin(c *comparison, w way, refusal *facts.Result) bool {
 	item, best := c.item, &c.best
 	switch {
 	case w.exchanges && !lacksRoom(refusal):
 		return false
-	case refusal.Nodes != nil && d.addsNothingToFree(w):
+	case refusal.Nodes != nil && pc.addsNothingToFree(w):
 		return false
 	case !best.Holds: // If any nodes are not enough, unshared ones are not either.
-		return !w.unshared && d.mayUse(item, w)
+		return !w.unshared && pc.rules.mayUse(item, w)
 	case w.unshared:
-		return d.mayUse(item, w) && d.unsharedNodesCostLess(item, d.priceBest(c, refusal).nodes)
+		return pc.rules.mayUse(item, w) && pc.unsharedNodesCostLess(item, pc.priceBest(c, refusal).nodes)
 	case w.exchanges:
-		return slices.ContainsFunc(best.Victims, stopsGang) && !gainsLittle(refusal.Unavailable.Limit, item) && d.mayUse(item, w)
+		return slices.ContainsFunc(best.Victims, stopsGang) && !gainsLittle(refusal.Unavailable.Limit, item) && pc.rules.mayUse(item, w)
 	case w.stopsWork() && w.upTo == placement.Terminating:
-		return best.Reason == plan.WaitingForNodes && d.mayUse(item, w) && d.evictionMaySave(c)
+		return best.Reason == plan.WaitingForNodes && pc.rules.mayUse(item, w) && pc.evictionMaySave(c)
 	}
 	// Since a promise was made, nodes may have become free that are paid for anyway. All other ways only add to the ones before them.
-	return onlyFree(w) && (c.mayBeOutdated() || d.priceBest(c, refusal).nodes > 0)
+	return onlyFree(w) && (c.mayBeOutdated() || pc.priceBest(c, refusal).nodes > 0)
 }
 
 // unsharedNodesCostLess reports whether new nodes for an item alone may cost less than the given amount.
-func (d *decision) unsharedNodesCostLess(item *queue.Item, dollars float64) bool {
-	return dollars > 0 && d.newPurchase(item.Gang).CostOfOwnNodes(item.Pods) < dollars
+func (pc *pricer) unsharedNodesCostLess(item *queue.Item, dollars float64) bool {
+	return dollars > 0 && pc.newPurchase(item.Gang).CostOfOwnNodes(item.Pods) < dollars
 }
 
 // evictionMaySave reports whether evicting could cost less than waiting for nodes. Victims usually have to wait for nodes instead of the
 // item. They must then be smaller than the item, which means that free GPUs must make up the difference.
-func (d *decision) evictionMaySave(c *comparison) bool {
+func (pc *pricer) evictionMaySave(c *comparison) bool {
 	mayBeSmaller := c.item.Request.MilliGPU > 1000 && c.freeGPUs > 0
 	if mayBeSmaller || c.best.LaterVictims != nil {
 		return true
 	}
-	if d.hasStrandedWork == nil {
-		d.hasStrandedWork = new(slices.ContainsFunc(d.queues.All, func(q *queue.Queue) bool {
-			return len(q.Children) == 0 && q.Occupied.MilliGPU > 0 && !d.mayBuyBack(q.Name)
+	if pc.hasStrandedWork == nil {
+		pc.hasStrandedWork = new(slices.ContainsFunc(pc.queues.All, func(q *queue.Queue) bool {
+			return len(q.Children) == 0 && q.Occupied.MilliGPU > 0 && !pc.mayBuyBack(q.Name)
 		}))
 	}
-	return *d.hasStrandedWork
+	return *pc.hasStrandedWork
 }
 
 // lacksRoom reports whether a purchase has failed because other nodes use up a scaling limit.
@@ -132,12 +132,12 @@ func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
 func stopsGang(v *preempt.Victim) bool { return v.Whole && !v.Gang.IsAbandoned() }
 
 // addsNothingToFree reports whether a way waits for capacity of which there is none.
-func (d *decision) addsNothingToFree(w way) bool {
+func (pc *pricer) addsNothingToFree(w way) bool {
 	switch w {
 	case way{upTo: placement.Terminating}:
-		return !d.nodes.HasTerminatingPods()
+		return !pc.nodes.HasTerminatingPods()
 	case way{upTo: placement.Booting}:
-		return len(d.nodes.Upcoming) == 0
+		return len(pc.nodes.Upcoming) == 0
 	}
 	return false
 }

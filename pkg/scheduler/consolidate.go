@@ -29,74 +29,74 @@ const (
 //
 // Gangs that save their work when they are evicted are moved whenever that saves money. If consolidation is configured, elastic replicas
 // and single pods are also moved off expensive nodes, regardless of the work that they lose.
-func (d *decision) consolidate() {
-	limits := d.snapshot.Limits
-	isWanted := limits.MinConsolidationPrice > 0 || limits.MovesCheckpointedWork && d.checkpointing > 0
-	if !isWanted || d.market == nil || !d.calm() {
+func (fl *fleet) consolidate() {
+	limits := fl.snapshot.Limits
+	isWanted := limits.MinConsolidationPrice > 0 || limits.MovesCheckpointedWork && fl.checkpointing > 0
+	if !isWanted || fl.market == nil || !fl.calm() {
 		return
 	}
-	for _, n := range d.consolidationCandidates() {
-		victims := d.preemption.VictimsOn(n, d.isCheapToMove)
-		if len(victims) == 0 || !d.oldEnough(n, victims) {
+	for _, n := range fl.consolidationCandidates() {
+		victims := fl.preemption.VictimsOn(n, fl.isCheapToMove)
+		if len(victims) == 0 || !fl.oldEnough(n, victims) {
 			continue
 		}
-		checkpoint, changes := d.journal.Checkpoint(), len(d.nodes.Changes)
-		if !d.fitElsewhere(n, victims) || !d.isExpensive(n) && !d.savesMoney(n, victims, d.market.HourlyCostSince(changes)) ||
-			!d.staysWarmWithout(n) || !d.preemption.Move(victims) {
-			d.journal.Rollback(checkpoint)
+		checkpoint, changes := fl.journal.Checkpoint(), len(fl.nodes.Changes)
+		if !fl.fitElsewhere(n, victims) || !fl.isExpensive(n) && !fl.savesMoney(n, victims, fl.market.HourlyCostSince(changes)) ||
+			!fl.staysWarmWithout(n) || !fl.preemption.Move(victims) {
+			fl.journal.Rollback(checkpoint)
 			continue
 		}
 		for _, v := range victims {
-			reason := explain.ToConsolidate(v.Gang, n, d.snapshot.NodeGroup(n.Group).Price)
-			d.evictions = append(d.evictions, facts.Eviction{Victim: v, Relocates: true, Reason: reason})
+			reason := explain.ToConsolidate(v.Gang, n, fl.snapshot.NodeGroup(n.Group).Price)
+			fl.evictions = append(fl.evictions, facts.Eviction{Victim: v, Relocates: true, Reason: reason})
 		}
 		return
 	}
 }
 
 // isExpensive reports whether the configured consolidation applies to a node.
-func (d *decision) isExpensive(n *snapshot.Node) bool {
-	least := d.snapshot.Limits.MinConsolidationPrice
-	return least > 0 && d.snapshot.NodeGroup(n.Group).Price >= least
+func (fl *fleet) isExpensive(n *snapshot.Node) bool {
+	least := fl.snapshot.Limits.MinConsolidationPrice
+	return least > 0 && fl.snapshot.NodeGroup(n.Group).Price >= least
 }
 
 // isCheapToMove reports whether a pod saves its work when it is evicted, and may be moved for that reason.
-func (d *decision) isCheapToMove(p *snapshot.Pod) bool {
-	g := d.gangs[p.Gang]
-	return d.snapshot.Limits.MovesCheckpointedWork && g != nil && preempt.SavesWhenEvicted(g, p)
+func (fl *fleet) isCheapToMove(p *snapshot.Pod) bool {
+	g := fl.gangs[p.Gang]
+	return fl.snapshot.Limits.MovesCheckpointedWork && g != nil && preempt.SavesWhenEvicted(g, p)
 }
 
 // savesMoney reports whether emptying a node saves more money than its victims lose. others is the hourly price of the nodes that the
 // victims would move to and that could otherwise be terminated.
-func (d *decision) savesMoney(n *snapshot.Node, victims []*preempt.Victim, others snapshot.Dollars) bool {
-	price := d.snapshot.NodeGroup(n.Group).Price
+func (fl *fleet) savesMoney(n *snapshot.Node, victims []*preempt.Victim, others snapshot.Dollars) bool {
+	price := fl.snapshot.NodeGroup(n.Group).Price
 	var remaining time.Duration
 	var lost float64
 	for _, v := range victims {
-		remaining = max(remaining, gang.Remaining(v.Gang.Gang, v.Pods[0], d.now))
+		remaining = max(remaining, gang.Remaining(v.Gang.Gang, v.Pods[0], fl.now))
 		share := 1.0
 		if n.Allocatable.MilliGPU > 0 {
 			share = float64(v.Request.MilliGPU) / float64(n.Allocatable.MilliGPU)
 		}
-		lost += (scaling.WaitWeight + 1) * share * float64(price) * d.preemption.TimeLost(v).Hours()
+		lost += (scaling.WaitWeight + 1) * share * float64(price) * fl.preemption.TimeLost(v).Hours()
 	}
-	return float64(price-others)*(remaining-d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle).Hours() > lost && price > others
+	return float64(price-others)*(remaining-fl.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle).Hours() > lost && price > others
 }
 
 // calm reports whether no gang could use free capacity, and no eviction, purchase, relocation or reservation is in progress.
-func (d *decision) calm() bool {
-	if len(d.evictions) > 0 || len(d.snapshot.CapacityRequests) > 0 ||
-		len(d.snapshot.Relocations) > 0 || len(d.plan.Reservations) > 0 {
+func (fl *fleet) calm() bool {
+	if len(fl.evictions) > 0 || len(fl.snapshot.CapacityRequests) > 0 ||
+		len(fl.snapshot.Relocations) > 0 || len(fl.plan.Reservations) > 0 {
 		return false
 	}
-	for _, o := range d.outcomes {
+	for _, o := range fl.outcomes {
 		grows := len(o.Bind) > 0 || o.PlannedPods > 0 || o.Next != nil
 		waitsForNodes := !cannotUseFreeNodes(o.Result.Reason) && o.Result.OverBudget == nil
 		if grows || waitsForNodes {
 			return false
 		}
 	}
-	return !slices.ContainsFunc(d.snapshot.Nodes, func(n *snapshot.Node) bool {
+	return !slices.ContainsFunc(fl.snapshot.Nodes, func(n *snapshot.Node) bool {
 		return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Terminating })
 	})
 }
@@ -114,9 +114,9 @@ func cannotUseFreeNodes(r plan.Reason) bool {
 
 // consolidationCandidates returns the nodes that are worth emptying. The most expensive nodes come first, and at the same price the nodes
 // with the fewest pods.
-func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
-	hasToStay := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !d.isCheapToMove(p) }
-	for _, g := range d.snapshot.NodeGroups {
+func (fl *fleet) consolidationCandidates() (nodes []*snapshot.Node) {
+	hasToStay := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !fl.isCheapToMove(p) }
+	for _, g := range fl.snapshot.NodeGroups {
 		if !scaling.MayShrink(g) || len(g.Instances) <= g.Min {
 			continue
 		}
@@ -124,15 +124,15 @@ func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 			if i.Reserved {
 				continue
 			}
-			n := d.snapshot.Node(i.Node)
+			n := fl.snapshot.Node(i.Node)
 			isRemovable := n != nil && n.Usable && !n.Draining && n.RemovalBlocked == ""
-			if isRemovable && n.IdleSince.IsZero() && (d.isExpensive(n) || !slices.ContainsFunc(n.Pods, hasToStay)) {
+			if isRemovable && n.IdleSince.IsZero() && (fl.isExpensive(n) || !slices.ContainsFunc(n.Pods, hasToStay)) {
 				nodes = append(nodes, n)
 			}
 		}
 	}
 	slices.SortFunc(nodes, func(a, b *snapshot.Node) int {
-		return cmp.Or(cmp.Compare(d.snapshot.NodeGroup(b.Group).Price, d.snapshot.NodeGroup(a.Group).Price),
+		return cmp.Or(cmp.Compare(fl.snapshot.NodeGroup(b.Group).Price, fl.snapshot.NodeGroup(a.Group).Price),
 			cmp.Compare(len(a.Pods), len(b.Pods)), cmp.Compare(a.Name, b.Name))
 	})
 	return nodes[:min(len(nodes), maxConsolidationCandidates)]
@@ -140,14 +140,14 @@ func (d *decision) consolidationCandidates() (nodes []*snapshot.Node) {
 
 // oldEnough reports whether all victims have run on a node for long enough to be restarted elsewhere. It also returns false if they have
 // more than maxConsolidatedPods pods.
-func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
+func (fl *fleet) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 	pods := 0
 	for _, v := range victims {
 		pods += len(v.Pods)
-		least := max(minConsolidationAge, d.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle,
-			d.queues.Of(v.Gang.Queue).MinRuntime)
-		if v.Started.IsZero() || d.now.Sub(v.Started) < least {
-			d.requeueAt(v.Started.Add(least))
+		least := max(minConsolidationAge, fl.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle,
+			fl.queues.Of(v.Gang.Queue).MinRuntime)
+		if v.Started.IsZero() || fl.now.Sub(v.Started) < least {
+			fl.requeueAt(v.Started.Add(least))
 			return false
 		}
 	}
@@ -156,19 +156,19 @@ func (d *decision) oldEnough(n *snapshot.Node, victims []*preempt.Victim) bool {
 
 // fitElsewhere places all victims on other nodes of the same zone. A victim with pods on several nodes may use the room that its own
 // eviction frees there, which brings a scattered gang together.
-func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
+func (fl *fleet) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool {
 	for _, v := range victims {
 		for _, p := range v.Pods {
-			d.nodes.Evict(p, 1)
+			fl.nodes.Evict(p, 1)
 		}
 	}
 	for _, v := range victims {
 		isOther := func(o *placement.Node) bool { return o.Name != n.Name && (o.Zone == n.Zone || v.RunsOn(o.Name)) }
 		isInUse := func(o *placement.Node) bool { return isOther(o) && o.RunsAnyway() }
 		// After an error, the node simply stays.
-		ok, _ := d.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isInUse})
+		ok, _ := fl.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isInUse})
 		if !ok {
-			ok, _ = d.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isOther})
+			ok, _ = fl.preemption.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isOther})
 		}
 		if !ok {
 			return false
@@ -179,18 +179,18 @@ func (d *decision) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) boo
 
 // staysWarmWithout reports whether the other nodes have enough capacity left for the CapacityBuffers and the queues' minGPUs. If they do
 // not, emptying the node is pointless, because it would be kept or another one would be bought.
-func (d *decision) staysWarmWithout(n *snapshot.Node) bool {
-	defer d.journal.Rollback(d.journal.Checkpoint())
-	d.nodes.Fill(d.nodes.ByName[n.Name])
-	for _, b := range d.snapshot.Buffers {
+func (fl *fleet) staysWarmWithout(n *snapshot.Node) bool {
+	defer fl.journal.Rollback(fl.journal.Checkpoint())
+	fl.nodes.Fill(fl.nodes.ByName[n.Name])
+	for _, b := range fl.snapshot.Buffers {
 		if b.Invalid != "" {
 			continue
 		}
-		if ok, _ := d.nodes.Place(d.podsOfBuffer(b), placement.Search{}); !ok {
+		if ok, _ := fl.nodes.Place(fl.podsOfBuffer(b), placement.Search{}); !ok {
 			return false
 		}
 	}
-	warm := scaling.Warm{Market: d.market, Used: func(string) bool { return false }}
-	warm.Keep(d.snapshot.Queues, d.queues.Path)
+	warm := scaling.Warm{Market: fl.market, Used: func(string) bool { return false }}
+	warm.Keep(fl.snapshot.Queues, fl.queues.Path)
 	return !warm.Lacks
 }

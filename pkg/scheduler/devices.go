@@ -34,6 +34,6 @@ func awaitDevices(item *queue.Item, placed []snapshot.PlannedChange, running fac
 }
 
 // hasOverdueClaim reports whether a pod has waited so long for its resource claim that capacity is no longer held for it.
-func (d *decision) hasOverdueClaim(p *snapshot.Pod) bool {
-	return p.LacksClaim() && d.hasPassed(p.Created.Add(podCreationGrace))
+func (ru *rules) hasOverdueClaim(p *snapshot.Pod) bool {
+	return p.LacksClaim() && ru.hasPassed(p.Created.Add(podCreationGrace))
 }

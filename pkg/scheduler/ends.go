@@ -20,35 +20,35 @@ type leftOverCapacity = map[*placement.Node]snapshot.Resources
 //
 // It doubles the number of ended gangs until the item fits, and then bisects. The running time therefore depends on how many gangs have to
 // end, and not on how many are running.
-func (d *decision) plannedStart(item *queue.Item) (after *gang.Info, placed leftOverCapacity) {
-	defer d.journal.Rollback(d.journal.Checkpoint())
-	ending := d.endingGangs()
+func (rs *reserver) plannedStart(item *queue.Item) (after *gang.Info, placed leftOverCapacity) {
+	defer rs.journal.Rollback(rs.journal.Checkpoint())
+	ending := rs.endingGangs()
 	for tooFew, enough := 0, len(ending)+1; tooFew+1 < enough; {
-		n, checkpoint := min(2*tooFew+1, (tooFew+enough)/2), d.journal.Checkpoint()
+		n, checkpoint := min(2*tooFew+1, (tooFew+enough)/2), rs.journal.Checkpoint()
 		for _, g := range ending[tooFew:n] {
 			for _, p := range g.Running {
-				d.nodes.Evict(p, 1)
+				rs.nodes.Evict(p, 1)
 			}
 		}
-		leftOver := d.placedSoon(item)
+		leftOver := rs.placedSoon(item)
 		if leftOver == nil {
 			tooFew = n // These gangs stay evicted for the next attempt.
 			continue
 		}
 		enough, after, placed = n, ending[n-1], leftOver
-		d.journal.Rollback(checkpoint)
+		rs.journal.Rollback(checkpoint)
 	}
 	return after, placed
 }
 
 // placedSoon returns where an item would run once the terminating pods are gone, or nil if it would not fit.
-func (d *decision) placedSoon(item *queue.Item) leftOverCapacity {
-	defer d.journal.Rollback(d.journal.Checkpoint())
-	changes := len(d.nodes.Changes)
-	if !d.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
+func (rs *reserver) placedSoon(item *queue.Item) leftOverCapacity {
+	defer rs.journal.Rollback(rs.journal.Checkpoint())
+	changes := len(rs.nodes.Changes)
+	if !rs.finder.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
 		return nil
 	}
-	return d.leftOver(changes, (*placement.Node).FreeSoon)
+	return rs.leftOver(changes, (*placement.Node).FreeSoon)
 }
 
 // Runtimes are estimates, so a gang still counts as ending for a while after its expected end. Otherwise, a small delay
@@ -67,20 +67,20 @@ func awaitedUntil(g *gang.Info) time.Time {
 
 // endingGangs returns the running gangs with a known end, in the order in which they end. It leaves out gangs that are long overdue, and
 // gangs that lose pods in this decision. The caller must not modify the result.
-func (d *decision) endingGangs() []*gang.Info {
-	if d.byEnd == nil {
-		d.byEnd = slices.SortedFunc(maps.Values(d.ending), compareEnds)
+func (rs *reserver) endingGangs() []*gang.Info {
+	if rs.byEnd == nil {
+		rs.byEnd = slices.SortedFunc(maps.Values(rs.ending), compareEnds)
 	}
-	if d.toEnd == nil || d.toEndEvicted != d.victims.Evicted {
-		gangs := d.byEnd
-		if d.victims.Evicted > 0 || len(gangs) > 0 && !gangs[0].ExpectedEnd.After(d.now) {
+	if rs.toEnd == nil || rs.toEndEvicted != rs.victims.Evicted {
+		gangs := rs.byEnd
+		if rs.victims.Evicted > 0 || len(gangs) > 0 && !gangs[0].ExpectedEnd.After(rs.now) {
 			gangs = slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool {
-				return d.victims.OfGang[g.ID] > 0 || !g.ExpectedEnd.After(d.now) && d.hasPassed(awaitedUntil(g))
+				return rs.victims.OfGang[g.ID] > 0 || !g.ExpectedEnd.After(rs.now) && rs.hasPassed(awaitedUntil(g))
 			})
 		}
-		d.toEnd, d.toEndEvicted = gangs, d.victims.Evicted
+		rs.toEnd, rs.toEndEvicted = gangs, rs.victims.Evicted
 	}
-	return d.toEnd
+	return rs.toEnd
 }
 
 // addEnding records a running gang that has a known end.

@@ -13,14 +13,14 @@ import (
 // evictionSteps returns one eviction step for each combination of victim gang, beneficiary and kind of eviction. A workload that can be
 // suspended is suspended first, so that its pods are not replaced. removed has the UIDs of the workers that a resize removes by name, which
 // also keeps them from being replaced. These workers are not evicted as well.
-func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
+func (wr *writer) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 	type cause struct {
 		victim, beneficiary *gang.Info
 		relocates           bool
 	}
-	evictions := make([]plan.Evict, 0, len(d.evictions))
-	index := make(map[cause]int, len(d.evictions))
-	for _, e := range d.evictions {
+	evictions := make([]plan.Evict, 0, len(wr.evictions))
+	index := make(map[cause]int, len(wr.evictions))
+	for _, e := range wr.evictions {
 		if e.Idle { // Idle gangs are never evicted. Their elastic workers are removed by a resize, which Ray may refuse.
 			if e.Whole {
 				steps = append(steps, suspensionOfIdle(e))
@@ -39,7 +39,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			evictions = append(evictions, step)
 		}
 		evictions[k].Whole = evictions[k].Whole || e.Whole
-		evictions[k].Destinations = append(evictions[k].Destinations, d.destinationsOf(e)...)
+		evictions[k].Destinations = append(evictions[k].Destinations, wr.destinationsOf(e)...)
 		// With Ray's autoscaler, there is no resize that would drain the workers, so the eviction has to drain them. A non-preemptible
 		// beneficiary does not wait for that drain.
 		isUrgent := e.Beneficiary != nil && e.Beneficiary.NonPreemptible
@@ -50,9 +50,9 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 				continue
 			}
 			evictions[k].Pods = append(evictions[k].Pods, plan.RefOfPod(p))
-			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || d.victims.ExceedsBudget(p)
+			evictions[k].IgnoresBudgets = evictions[k].IgnoresBudgets || wr.victims.ExceedsBudget(p)
 			if drains && p.RayNode != nil && e.Gang.Group(p.Group).Workers != nil {
-				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, d.now.Add(scaling.PreemptGrace)
+				evictions[k].Cluster, evictions[k].Deadline = e.Gang.Ray.Cluster, wr.now.Add(scaling.PreemptGrace)
 				evictions[k].Drained = append(evictions[k].Drained, plan.RemovedWorker{
 					PodRef:  plan.RefOfPod(p),
 					Bound:   true,
@@ -63,7 +63,7 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		}
 	}
 	for _, e := range evictions {
-		victim := d.gangs[e.Gang.GangID()]
+		victim := wr.gangs[e.Gang.GangID()]
 		if object := victim.Ray.Suspendable; e.Whole && object.UID != "" && !victim.Deleted {
 			steps = append(steps, plan.Suspend{
 				Gang:        e.Gang,
@@ -81,9 +81,9 @@ func (d *decision) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 }
 
 // destinationsOf returns where the decision has placed the pods of a victim that it moves.
-func (d *decision) destinationsOf(e facts.Eviction) (places []snapshot.Place) {
+func (wr *writer) destinationsOf(e facts.Eviction) (places []snapshot.Place) {
 	for _, p := range slices.Concat(e.Pods, e.Successors) {
-		if n := d.nodes.NodeOf(p); n != nil {
+		if n := wr.nodes.NodeOf(p); n != nil {
 			places = append(places, snapshot.Place{Subgroup: p.Group, Node: n.Ref()})
 		}
 	}

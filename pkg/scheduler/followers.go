@@ -13,16 +13,16 @@ import (
 const maxFollowers = 64
 
 // followers implements scaling.Market.Followers.
-func (d *decision) followers(g *gang.Info, placing []*snapshot.Pod, like *snapshot.Pod) (pods []*snapshot.Pod) {
-	defer func(current *snapshot.Gang) { d.current = current }(d.current)
+func (tu *turns) followers(g *gang.Info, placing []*snapshot.Pod, like *snapshot.Pod) (pods []*snapshot.Pod) {
+	defer func(current *snapshot.Gang) { tu.current = current }(tu.current)
 	request := gang.Sum(placing)
-	for item := range d.itemsBehind(g, like.Group) {
-		isServed := slices.Contains(placing, item.Pods[0]) || d.nodes.NodeOf(item.Pods[0]) != nil
-		if isServed || d.blocked(item) != nil {
+	for item := range tu.itemsBehind(g, like.Group) {
+		isServed := slices.Contains(placing, item.Pods[0]) || tu.nodes.NodeOf(item.Pods[0]) != nil
+		if isServed || tu.rules.blocked(item) != nil {
 			continue
 		}
 		request = request.Add(item.Request)
-		if len(pods) >= maxFollowers || d.queues.Exceeded(g, request, queue.Allocated) != nil {
+		if len(pods) >= maxFollowers || tu.queues.Exceeded(g, request, queue.Allocated) != nil {
 			break
 		}
 		for _, p := range item.Pods {
@@ -35,18 +35,18 @@ func (d *decision) followers(g *gang.Info, placing []*snapshot.Pod, like *snapsh
 }
 
 // itemsBehind yields the elastic units of one of a gang's subgroups, and then the similar gangs that wait in its queue.
-func (d *decision) itemsBehind(g *gang.Info, group string) iter.Seq[*queue.Item] {
+func (tu *turns) itemsBehind(g *gang.Info, group string) iter.Seq[*queue.Item] {
 	return func(yield func(*queue.Item) bool) {
 		for k := range g.Elastic {
 			u := &g.Elastic[k]
-			if u.Group != group || u.Opportunistic || !d.wanted(g, u) {
+			if u.Group != group || u.Opportunistic || !tu.wanted(g, u) {
 				continue
 			}
 			if !yield(&queue.Item{Gang: g, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u}) {
 				return
 			}
 		}
-		pending := d.queues.Of(g.Queue).Pending()
+		pending := tu.queues.Of(g.Queue).Pending()
 		for _, item := range pending[:min(len(pending), maxFollowers)] {
 			if item.Unit == nil && len(item.Pods) > 0 && areSimilar(g, item.Gang) && !yield(item) {
 				return

@@ -9,29 +9,29 @@ import (
 // This file keeps the statuses of running gangs up to date with what happens around them.
 
 // reportDisplacements adds to the plan who makes room for whom, so that later statuses can say so.
-func (d *decision) reportDisplacements() {
-	for k, e := range d.evictions {
+func (wr *writer) reportDisplacements() {
+	for k, e := range wr.evictions {
 		if e.Beneficiary == nil {
 			continue
 		}
-		displacement := snapshot.Displacement{Victim: e.Gang.Ref(), Beneficiary: e.Beneficiary.Ref(), At: d.now}
+		displacement := snapshot.Displacement{Victim: e.Gang.Ref(), Beneficiary: e.Beneficiary.Ref(), At: wr.now}
 		for _, p := range e.Pods {
 			displacement.Pods = append(displacement.Pods, p.UID)
 		}
-		d.plan.Remedies.Displacements = append(slices.Grow(d.plan.Remedies.Displacements, len(d.evictions)-k), displacement)
+		wr.plan.Remedies.Displacements = append(slices.Grow(wr.plan.Remedies.Displacements, len(wr.evictions)-k), displacement)
 	}
 }
 
 // noteBorrowers discards the statuses of running gangs whose queue has begun or ceased to borrow GPUs. These gangs have
 // not changed, so their statuses would otherwise be kept.
-func (d *decision) noteBorrowers() {
-	before := d.exceededQuotas
-	d.exceededQuotas = make(map[string]int64, len(before))
-	for _, q := range d.queues.All {
+func (wr *writer) noteBorrowers() {
+	before := wr.exceededQuotas
+	wr.exceededQuotas = make(map[string]int64, len(before))
+	for _, q := range wr.queues.All {
 		oldQuota, didBorrow := before[q.Name]
-		quota, borrows := d.explainer.ExceededQuota(q)
+		quota, borrows := wr.explainer.ExceededQuota(q)
 		if borrows {
-			d.exceededQuotas[q.Name] = quota
+			wr.exceededQuotas[q.Name] = quota
 		}
 		if borrows == didBorrow && quota == oldQuota {
 			continue

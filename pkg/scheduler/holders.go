@@ -28,32 +28,32 @@ func onlyAwaitsAutoscaler(o *facts.Outcome) bool {
 
 // scheduleOverHolders schedules an item. If other gangs are in its way with capacity that they only hold, it tries again without them. It
 // returns the holders that have given way, which the caller has to schedule again.
-func (d *decision) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
-	checkpoint := d.journal.Checkpoint()
-	first := d.schedule(item)
-	holders := d.holdersInTheWay(item, &first)
+func (tu *turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
+	checkpoint := tu.journal.Checkpoint()
+	first := tu.chooser.schedule(item)
+	holders := tu.holdersInTheWay(item, &first)
 	if len(holders) == 0 {
 		return first, nil
 	}
-	d.journal.Rollback(checkpoint)
+	tu.journal.Rollback(checkpoint)
 	for _, h := range holders {
-		d.giveWay(h)
+		tu.giveWay(h)
 	}
 	for _, h := range holders { // The nodes that were bought for a holder stay its own.
-		if d.buyers[h.ID] {
-			minimum, elastic := d.waitingPods(h.Info)
-			d.putOnBoughtNodes(h.Info, minimum, elastic)
+		if tu.buyers[h.ID] {
+			minimum, elastic := tu.promises.waitingPods(h.Info)
+			tu.promises.putOnBoughtNodes(h.Info, minimum, elastic)
 		}
 	}
-	second := d.schedule(item)
+	second := tu.chooser.schedule(item)
 	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
 		return second, holders
 	}
-	d.journal.Rollback(checkpoint)
+	tu.journal.Rollback(checkpoint)
 	if !first.Holds {
 		return first, nil
 	}
-	return d.schedule(item), nil
+	return tu.chooser.schedule(item), nil
 }
 
 func evictedPods(victims []*preempt.Victim) (pods int) {
@@ -66,19 +66,19 @@ func evictedPods(victims []*preempt.Victim) (pods int) {
 // holdersInTheWay returns the gangs whose held capacity may improve the result of an item. These are its victims, which it evidently
 // outranks. If the item has found no capacity or needs victims, they are also the other holders that it outranks, because these lose no
 // work.
-func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
+func (tu *turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
 	for _, v := range r.Victims {
-		if o := d.outcomes[v.Gang]; o != nil && !r.Relocated && d.canGiveWay(o) && !slices.Contains(holders, o) {
+		if o := tu.outcomes[v.Gang]; o != nil && !r.Relocated && tu.canGiveWay(o) && !slices.Contains(holders, o) {
 			holders = append(holders, o)
 		}
 	}
 	waits := !r.Holds && r.WaitsForCapacity()
-	if len(d.holders) == 0 || item.Unit != nil || (!waits && r.Victims == nil) {
+	if len(tu.holders) == 0 || item.Unit != nil || (!waits && r.Victims == nil) {
 		return holders
 	}
-	mayTakeAny := d.mayStopWork(item)
-	for _, h := range d.holders {
-		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && d.outranks(item, h.Info) && d.canGiveWay(h) && !slices.Contains(holders, h) {
+	mayTakeAny := tu.rules.mayStopWork(item)
+	for _, h := range tu.holders {
+		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.outranks(item, h.Info) && tu.canGiveWay(h) && !slices.Contains(holders, h) {
 			holders = append(holders, h)
 		}
 	}
@@ -87,13 +87,13 @@ func (d *decision) holdersInTheWay(item *queue.Item, r *facts.Result) (holders [
 
 // canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
 // or starts it on nodes that were bought for it.
-func (d *decision) canGiveWay(o *facts.Outcome) bool {
+func (tu *turns) canGiveWay(o *facts.Outcome) bool {
 	buys := o.Purchase != nil && o.Purchase.Pods() != nil
-	startsOnBought := d.buyers[o.ID] && len(o.Bind) > 0
+	startsOnBought := tu.buyers[o.ID] && len(o.Bind) > 0
 	if o.GaveWay || heldBy(o).IsZero() || buys || startsOnBought {
 		return false
 	}
-	return !slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
+	return !slices.ContainsFunc(tu.evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
 }
 
 // heldBy returns what the decision has charged to the queue of a gang so far.
@@ -105,37 +105,37 @@ func heldBy(o *facts.Outcome) snapshot.Resources {
 }
 
 // giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.
-func (d *decision) giveWay(o *facts.Outcome) {
-	d.revoke(o.Info)
-	d.queues.Use(o.Info, heldBy(o).Times(-1), snapshot.Resources{})
-	outcome, scheduled := *o, d.scheduled[o.ID]
-	d.journal.Record(func() { *o, d.scheduled[o.ID] = outcome, scheduled })
+func (tu *turns) giveWay(o *facts.Outcome) {
+	tu.promises.revoke(o.Info)
+	tu.queues.Use(o.Info, heldBy(o).Times(-1), snapshot.Resources{})
+	outcome, scheduled := *o, tu.scheduled[o.ID]
+	tu.journal.Record(func() { *o, tu.scheduled[o.ID] = outcome, scheduled })
 
-	*o = d.newOutcome(o.Info)
+	*o = tu.newOutcome(o.Info)
 	o.GaveWay, o.Reservation, o.StartsAfter = true, outcome.Reservation, outcome.StartsAfter
-	d.scheduled[o.ID] = false
+	tu.scheduled[o.ID] = false
 }
 
 // reschedule gives a gang that has given way another turn. It may still fit beside the gang that outranked it.
-func (d *decision) reschedule(o *facts.Outcome) {
-	if d.purchases[o.ID] != nil {
-		d.satisfy(purchased, o.Info)
+func (tu *turns) reschedule(o *facts.Outcome) {
+	if tu.purchases[o.ID] != nil {
+		tu.satisfy(purchased, o.Info)
 	} else if o.HasMinimum {
-		d.pushNextUnit(o)
+		tu.pushNextUnit(o)
 	}
-	d.liftGang(o.Info)
+	tu.promises.liftGang(o.Info)
 	if !o.HasMinimum && !o.Result.Holds {
-		d.queues.Push(d.nextItem(o.Info))
+		tu.queues.Push(tu.nextItem(o.Info))
 	}
 }
 
 // outranks reports whether an item has a better right to some capacity than the gang that holds it. Within a queue, the higher priority
 // wins. Between queues, the item wins if it stays within its quota while the holder's queue exceeds its quota.
-func (d *decision) outranks(item *queue.Item, holder *gang.Info) bool {
+func (tu *turns) outranks(item *queue.Item, holder *gang.Info) bool {
 	if holder.NonPreemptible {
 		return false
 	}
-	own, other := d.queues.ByName[item.Gang.Queue], d.queues.ByName[holder.Queue]
+	own, other := tu.queues.ByName[item.Gang.Queue], tu.queues.ByName[holder.Queue]
 	if own == other {
 		return item.Gang.OutranksInQueue(holder.Gang)
 	}

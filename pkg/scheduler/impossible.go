@@ -12,16 +12,16 @@ import (
 // This file finds gangs that cannot start no matter how much other work ends. For such a gang, all other obstacles are irrelevant.
 
 // fitsNoNode returns the reason why an item could not start even if its queue's limit allowed it. It returns nil if the item might start.
-func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
+func (ch *chooser) fitsNoNode(item *queue.Item) *facts.Result {
 	largest := item.Pods[0]
-	suits := func(g *snapshot.NodeGroup) bool { return g.Template == nil || d.nodes.Suits(largest, g.Template) }
-	if (d.nodes.MayFit(largest) || d.isForAutoscaler(largest) || slices.ContainsFunc(d.snapshot.NodeGroups, suits)) && !d.exceedsCluster(item) {
+	suits := func(g *snapshot.NodeGroup) bool { return g.Template == nil || ch.nodes.Suits(largest, g.Template) }
+	if (ch.nodes.MayFit(largest) || ch.isForAutoscaler(largest) || slices.ContainsFunc(ch.snapshot.NodeGroups, suits)) && !ch.exceedsCluster(item) {
 		return nil
 	}
-	defer d.journal.Rollback(d.journal.Checkpoint())
+	defer ch.journal.Rollback(ch.journal.Checkpoint())
 	freeOrNew := func(w way) bool { return onlyFree(w) || w == way{upTo: placement.Purchased} }
 	unlimited := &queue.Item{Gang: item.Gang, Pods: item.Pods, Unit: item.Unit} // Without a request, it exceeds no limit of its queue.
-	if result := d.cheapest(unlimited, freeOrNew, facts.Result{}); !result.Holds {
+	if result := ch.cheapest(unlimited, freeOrNew, facts.Result{}); !result.Holds {
 		result.Item = item
 		return &result
 	}
@@ -29,32 +29,32 @@ func (d *decision) fitsNoNode(item *queue.Item) *facts.Result {
 }
 
 // exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size.
-func (d *decision) exceedsCluster(item *queue.Item) bool {
+func (ch *chooser) exceedsCluster(item *queue.Item) bool {
 	gpus := item.Request.MilliGPU
-	return gpus > d.nodes.Total.MilliGPU && d.maxGPUs() > 0 && gpus > d.maxGPUs()
+	return gpus > ch.nodes.Total.MilliGPU && ch.maxGPUs() > 0 && gpus > ch.maxGPUs()
 }
 
 // maxGPUs returns how many thousandths of GPUs the cluster has when all node groups are at their maximum size, or 0 if that is unknown.
-func (d *decision) maxGPUs() int64 {
-	if d.mostGPUs != nil {
-		return *d.mostGPUs
+func (ch *chooser) maxGPUs() int64 {
+	if ch.mostGPUs != nil {
+		return *ch.mostGPUs
 	}
-	d.mostGPUs = new(int64)
-	if d.market == nil && d.snapshot.Autoscaler.Exists() {
+	ch.mostGPUs = new(int64)
+	if ch.market == nil && ch.snapshot.Autoscaler.Exists() {
 		return 0
 	}
 	sum := int64(0)
-	for _, g := range d.snapshot.NodeGroups {
+	for _, g := range ch.snapshot.NodeGroups {
 		if g.Template == nil || g.ObservationError != "" {
 			return 0
 		}
 		sum += g.Template.Allocatable.MilliGPU * int64(max(g.Max, len(g.Instances)))
 	}
-	for _, n := range d.snapshot.Nodes {
+	for _, n := range ch.snapshot.Nodes {
 		if n.Group == "" {
 			sum += n.Allocatable.MilliGPU
 		}
 	}
-	*d.mostGPUs = sum
+	*ch.mostGPUs = sum
 	return sum
 }

@@ -1,7 +1,6 @@
 package scheduler
 
 import (
-	"cmp"
 	"iter"
 	"slices"
 
@@ -63,38 +62,6 @@ func (d *decision) itemsOf(g *gang.Info) iter.Seq[*queue.Item] {
 	}
 }
 
-// isPermitted reports whether an item could start if it had capacity.
-func (d *decision) isPermitted(item *queue.Item) bool {
-	return d.blocked(item) == nil && d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) == nil
-}
-
-// itemForPurchase returns the item for which a gang's nodes were bought, or nil if no item is permitted to start. A request does not record
-// which subgroup it is for. The result is therefore the first permitted item that has a promise, or the first permitted item if none
-// has.
-func (d *decision) itemForPurchase(g *gang.Info) (first *queue.Item) {
-	for item := range d.itemsOf(g) {
-		if !d.isPermitted(item) {
-			continue
-		}
-		if item.Unit == nil || len(d.outcome(g).Open) == 1 || d.hasPromise(item) {
-			return item
-		}
-		first = cmp.Or(first, item)
-	}
-	return first
-}
-
-// pushNextUnit adds a gang's next elastic unit to its queue. The gang must be running or about to start.
-func (d *decision) pushNextUnit(o *facts.Outcome) {
-	switch item := d.nextItem(o.Info); {
-	case item == nil || item.Unit == nil || d.victims.OfGang[o.ID] > 0 || d.queues.ByName[o.Queue] == nil:
-	case item.Unit.Opportunistic:
-		d.opportunistic = append(d.opportunistic, item)
-	default:
-		d.queues.Push(item)
-	}
-}
-
 // tried reports whether an elastic unit already has its result. That happens because a gang with a claim gets some of its units before its
 // queue's turn.
 func tried(o *facts.Outcome, u *gang.Unit) bool { return !slices.Contains(o.Open, u) }
@@ -102,42 +69,6 @@ func tried(o *facts.Outcome, u *gang.Unit) bool { return !slices.Contains(o.Open
 // isDecided reports whether the decision has found out how many units of a group can run.
 func isDecided(o *facts.Outcome, group string) bool {
 	return o.Waits[group] != nil || !slices.ContainsFunc(o.Open, func(u *gang.Unit) bool { return u.Group == group })
-}
-
-// recordUnit stores the result of an elastic unit.
-func (d *decision) recordUnit(o *facts.Outcome, u *gang.Unit, result facts.Result) {
-	switch {
-	case result.Reason == plan.Running && !u.Exists():
-		o.PlannedPods += len(u.Pods)
-	case result.Reason == plan.Running:
-		o.ElasticPods += len(u.Pods)
-	case o.Waits == nil:
-		o.Next, o.Waits = &result, map[string]*facts.Result{u.Group: &result}
-	case o.Waits[u.Group] == nil:
-		o.Waits[u.Group] = &result
-	}
-	if !result.Holds {
-		replaceOpen(o, u, nil)
-		return
-	}
-	if result.Reason == plan.WaitingForNodes {
-		o.UnitsAwaitingNodes = append(o.UnitsAwaitingNodes, &result)
-	}
-	replaceOpen(o, u, u.Next)
-	o.Units, o.Grown = o.Units+1, o.Grown.Add(gang.Sum(u.Pods))
-	if u.Replicas > 0 && (u.Exists() || !slices.ContainsFunc(result.Placed, d.isOnProbe)) {
-		if o.Replicas == nil {
-			o.Replicas = map[string]int{}
-		}
-		o.Replicas[u.Group] += u.Replicas
-	}
-}
-
-// isOnProbe reports whether a pod is placed on a node that has not been launched, and that the cloud refused the last time. Workers are not
-// created for such a node, because they would be deleted again after each refusal.
-func (d *decision) isOnProbe(c snapshot.PlannedChange) bool {
-	g := d.snapshot.NodeGroup(c.Node.Group)
-	return g != nil && c.Node.InstanceID == "" && d.snapshot.Node(c.Node.Name) == nil && g.In(c.Node.Zone).IsProbed()
 }
 
 // replaceOpen replaces an open unit with the next one of its group. If that is nil, the group grows no further.

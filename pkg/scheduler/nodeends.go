@@ -10,26 +10,26 @@ import (
 
 // evictForCheckpoints evicts the gangs that have to start saving their work now in order to finish before their node is drained. It also
 // asks for another decision when the next such eviction is due, when a node is drained, and when a capacity reservation begins.
-func (d *decision) evictForCheckpoints() {
-	for _, g := range d.snapshot.NodeGroups {
+func (rc *recovery) evictForCheckpoints() {
+	for _, g := range rc.snapshot.NodeGroups {
 		for _, r := range g.Reservations {
-			d.requeueAt(r.Start)
+			rc.requeueAt(r.Start)
 		}
 	}
-	for _, n := range d.nodes.Ending {
-		d.requeueAt(n.DrainAt)
+	for _, n := range rc.nodes.Ending {
+		rc.requeueAt(n.DrainAt)
 		for _, p := range n.Pods {
-			g := d.gangs[p.Gang]
-			if g == nil || p.Terminating || d.victims.IsEvicted(p) {
+			g := rc.gangs[p.Gang]
+			if g == nil || p.Terminating || rc.victims.IsEvicted(p) {
 				continue
 			}
-			if at := g.CheckpointAt(d.now, n); at.IsZero() || d.now.Before(at) {
-				d.requeueAt(at)
+			if at := g.CheckpointAt(rc.now, n); at.IsZero() || rc.now.Before(at) {
+				rc.requeueAt(at)
 				continue
 			}
-			if victim := d.preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }); victim != nil {
+			if victim := rc.preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }); victim != nil {
 				reason := explain.ToSaveWork(g, n)
-				d.evictions = append(d.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
+				rc.evictions = append(rc.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
 		}
 	}
@@ -38,15 +38,15 @@ func (d *decision) evictForCheckpoints() {
 // evictInterrupted evicts the pods from nodes whose instance is about to be interrupted, so that their gangs get other capacity while the
 // work can still be saved. It also evicts the users of shared GPUs that the kubelet may allocate to other pods. Pods of other schedulers
 // are left alone.
-func (d *decision) evictInterrupted() {
-	for _, n := range d.nodes.Notable {
+func (rc *recovery) evictInterrupted() {
+	for _, n := range rc.nodes.Notable {
 		if n.Interruption != "" || len(n.UnheldGPUs) > 0 {
-			d.evictInterruptedFrom(n)
+			rc.evictInterruptedFrom(n)
 		}
 	}
 }
 
-func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
+func (rc *recovery) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
 	isUnheld := func(group string) bool { return slices.Contains(n.UnheldGPUs, group) }
 	hasToLeave := func(p *snapshot.Pod) bool {
@@ -54,12 +54,12 @@ func (d *decision) evictInterruptedFrom(n *snapshot.Node) {
 		return p.Node == n.Name && (isInterrupted || slices.ContainsFunc(p.Sharing.Groups, isUnheld))
 	}
 	for _, p := range n.Pods {
-		g := d.gangs[p.Gang]
-		if g == nil || p.Terminating || d.victims.IsEvicted(p) || !hasToLeave(p) {
+		g := rc.gangs[p.Gang]
+		if g == nil || p.Terminating || rc.victims.IsEvicted(p) || !hasToLeave(p) {
 			continue
 		}
-		if victim := d.preemption.EvictChosen(g, hasToLeave); victim != nil {
-			d.evictions = append(d.evictions, facts.Eviction{
+		if victim := rc.preemption.EvictChosen(g, hasToLeave); victim != nil {
+			rc.evictions = append(rc.evictions, facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,
 				Reason:      explain.Interrupted(g, n),

@@ -13,6 +13,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
+// pricer compares ways in dollars.
+type pricer struct {
+	*decision
+	rules *rules
+
+	// hasStrandedWork is true if some queue runs work for which it could not buy nodes. It is nil until it is needed.
+	hasStrandedWork *bool
+}
+
 // price is what a way costs, in dollars. A new consideration belongs here as another term, and not in the list of ways.
 type price struct {
 	// waiting is the cost of the time until the item starts.
@@ -54,16 +63,16 @@ func (r *rates) ofLoss(request snapshot.Resources, t time.Duration) float64 {
 }
 
 // priceOf returns the price of the attempt whose changes are in the model.
-func (d *decision) priceOf(c *comparison, w way, found *facts.Result) price {
+func (pc *pricer) priceOf(c *comparison, w way, found *facts.Result) price {
 	item, p := c.item, price{nodes: c.rates.nodes}
 	if !w.stopsWork() { // An eviction saves no node by itself, because the victims then need what the item would have needed.
-		p.nodes = d.costOfNodes(c, found)
+		p.nodes = pc.costOfNodes(c, found)
 	}
 	switch {
 	case w.exchanges:
 		p.waiting = c.rates.ofLoss(item.Request, c.rates.boot)
 	case found.Reason == plan.WaitingForNodes:
-		p.waiting = c.rates.ofLoss(item.Request, max(0, found.ETA.Sub(d.now)))
+		p.waiting = c.rates.ofLoss(item.Request, max(0, found.ETA.Sub(pc.now)))
 	}
 	var grace time.Duration
 	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
@@ -73,16 +82,16 @@ func (d *decision) priceOf(c *comparison, w way, found *facts.Result) price {
 		if v.IsUnused() {
 			continue
 		}
-		p.victims += c.rates.ofLoss(v.Request, d.preemption.TimeLost(v))
-		if found.Relocated || d.mayBuyBack(v.Gang.Queue) {
+		p.victims += c.rates.ofLoss(v.Request, pc.preemption.TimeLost(v))
+		if found.Relocated || pc.mayBuyBack(v.Gang.Queue) {
 			p.victims += c.rates.ofLoss(v.Request, c.rates.boot)
 			continue
 		}
 		// The victim waits, as its limits intend, so no node is billed for it. It may take the place of other work, however.
-		overlap := min(item.Gang.RuntimeOrGuess(), gang.Remaining(v.Gang.Gang, v.Pods[0], d.now))
+		overlap := min(item.Gang.RuntimeOrGuess(), gang.Remaining(v.Gang.Gang, v.Pods[0], pc.now))
 		p.nodes = max(0, p.nodes-c.rates.of(v.Request, overlap))
-		for _, next := range d.preemption.Displaced(v) {
-			p.victims += c.rates.ofLoss(next.Request, d.preemption.TimeLost(next))
+		for _, next := range pc.preemption.Displaced(v) {
+			p.victims += c.rates.ofLoss(next.Request, pc.preemption.TimeLost(next))
 		}
 	}
 	p.waiting += scaling.WaitWeight * c.rates.of(item.Request, grace)
@@ -91,13 +100,13 @@ func (d *decision) priceOf(c *comparison, w way, found *facts.Result) price {
 
 // costOfNodes returns the price of the time for which an attempt keeps nodes running. If the runtime of the item is unknown, only the
 // nodes that run for it alone count.
-func (d *decision) costOfNodes(c *comparison, found *facts.Result) (dollars float64) {
+func (pc *pricer) costOfNodes(c *comparison, found *facts.Result) (dollars float64) {
 	g := c.item.Gang
 	if g.Runtime > 0 {
-		return d.nodes.Spent - c.spent
+		return pc.nodes.Spent - c.spent
 	}
-	for _, n := range d.nodes.RunningOnlyFor(found.Placed) {
-		dollars += inDollars(d.snapshot.NodeGroup(n.Group).Price.For(g.RuntimeOrGuess()))
+	for _, n := range pc.nodes.RunningOnlyFor(found.Placed) {
+		dollars += inDollars(pc.snapshot.NodeGroup(n.Group).Price.For(g.RuntimeOrGuess()))
 	}
 	return dollars
 }
@@ -105,14 +114,14 @@ func (d *decision) costOfNodes(c *comparison, found *facts.Result) (dollars floa
 func inDollars(amount snapshot.Dollars) float64 { return float64(amount) / 1e6 }
 
 // mayBuyBack reports whether evicted work of a queue would get new nodes.
-func (d *decision) mayBuyBack(name string) bool {
-	return d.market != nil && d.budgets.Spent(name) == nil && d.market.MayBuyBack(d.queues.Path(name))
+func (pc *pricer) mayBuyBack(name string) bool {
+	return pc.market != nil && pc.budgets.Spent(name) == nil && pc.market.MayBuyBack(pc.queues.Path(name))
 }
 
 // ratesOf returns the rates for the best attempt of a comparison, whose changes are in the model.
-func (d *decision) ratesOf(c *comparison, refusal *facts.Result) *rates {
-	r := &rates{boot: max(0, c.best.ETA.Sub(d.now)), nodes: d.costOfNodes(c, &c.best)}
-	node := cmp.Or(d.largestNode(c.best.Placed, placement.Booting), d.largestNode(c.best.Placed, placement.Free))
+func (pc *pricer) ratesOf(c *comparison, refusal *facts.Result) *rates {
+	r := &rates{boot: max(0, c.best.ETA.Sub(pc.now)), nodes: pc.costOfNodes(c, &c.best)}
+	node := cmp.Or(pc.largestNode(c.best.Placed, placement.Booting), pc.largestNode(c.best.Placed, placement.Free))
 	var group *snapshot.NodeGroup
 	if lacksRoom(refusal) && c.best.Reason != plan.WaitingForNodes {
 		group = refusal.Unavailable.Limit.Group
@@ -122,7 +131,7 @@ func (d *decision) ratesOf(c *comparison, refusal *facts.Result) *rates {
 		}
 	}
 	if node != nil {
-		r.node, group = node.Allocatable, d.snapshot.NodeGroup(node.Group)
+		r.node, group = node.Allocatable, pc.snapshot.NodeGroup(node.Group)
 	}
 	if group != nil { // All ways use the same price, so any value will do if it is unknown.
 		r.hourly = cmp.Or(inDollars(group.Price), 1)
@@ -132,9 +141,9 @@ func (d *decision) ratesOf(c *comparison, refusal *facts.Result) *rates {
 
 // largestNode returns the node with the most GPUs among some placements, or nil if there is none. Only nodes of a node group count, and
 // only if they are not available sooner than from.
-func (d *decision) largestNode(placed []snapshot.PlannedChange, from placement.Availability) (node *snapshot.Node) {
+func (pc *pricer) largestNode(placed []snapshot.PlannedChange, from placement.Availability) (node *snapshot.Node) {
 	for _, c := range placed {
-		if c.Node == nil || d.snapshot.NodeGroup(c.Node.Group) == nil || d.nodes.Find(c.Node).Availability < from {
+		if c.Node == nil || pc.snapshot.NodeGroup(c.Node.Group) == nil || pc.nodes.Find(c.Node).Availability < from {
 			continue
 		}
 		if node == nil || c.Node.Allocatable.MilliGPU > node.Allocatable.MilliGPU {

@@ -17,25 +17,25 @@ type place struct {
 }
 
 // placesOf returns the places that were promised to a gang, on the nodes that still exist.
-func (d *decision) placesOf(g *gang.Info) []place {
-	k, found := slices.BinarySearchFunc(d.snapshot.Promises, g.ID, func(p snapshot.Promise, id snapshot.GangID) int {
+func (pr *promises) placesOf(g *gang.Info) []place {
+	k, found := slices.BinarySearchFunc(pr.snapshot.Promises, g.ID, func(p snapshot.Promise, id snapshot.GangID) int {
 		return cmp.Compare(p.Gang, id)
 	})
 	var places []place
 	if found {
-		places = d.resolve(d.snapshot.Promises[k].Places)
+		places = pr.resolve(pr.snapshot.Promises[k].Places)
 	}
-	for _, r := range d.snapshot.Relocations {
+	for _, r := range pr.snapshot.Relocations {
 		if belongsTo(g, r) {
-			places = append(places, d.resolve(r.Destinations)...)
+			places = append(places, pr.resolve(r.Destinations)...)
 		}
 	}
 	return places
 }
 
-func (d *decision) resolve(places []snapshot.Place) (found []place) {
+func (pr *promises) resolve(places []snapshot.Place) (found []place) {
 	for _, p := range places {
-		if n := cmp.Or(d.nodes.ByName[p.Node.Name], d.newNodes[p.Node]); n != nil {
+		if n := cmp.Or(pr.nodes.ByName[p.Node.Name], pr.newNodes[p.Node]); n != nil {
 			found = append(found, place{p.Subgroup, n})
 		}
 	}
@@ -44,36 +44,36 @@ func (d *decision) resolve(places []snapshot.Place) (found []place) {
 
 // findPromisedNodes finds the nodes of the promises that were not usable yet. A node that had not even been launched becomes any equal
 // node of the same request that is not spoken for.
-func (d *decision) findPromisedNodes() {
-	if len(d.snapshot.Promises) == 0 {
+func (pr *promises) findPromisedNodes() {
+	if len(pr.snapshot.Promises) == 0 {
 		return
 	}
-	d.newNodes = map[snapshot.NodeRef]*placement.Node{}
+	pr.newNodes = map[snapshot.NodeRef]*placement.Node{}
 	upcoming, taken := map[string]*placement.Node{}, map[*placement.Node]bool{}
-	for _, n := range d.nodes.Upcoming {
+	for _, n := range pr.nodes.Upcoming {
 		upcoming[cmp.Or(n.InstanceID, n.Name)] = n
 	}
-	for _, promise := range d.snapshot.Promises {
+	for _, promise := range pr.snapshot.Promises {
 		for _, p := range promise.Places {
-			n := cmp.Or(d.nodes.ByName[p.Node.Name], upcoming[cmp.Or(p.Node.Instance, p.Node.Name)])
+			n := cmp.Or(pr.nodes.ByName[p.Node.Name], upcoming[cmp.Or(p.Node.Instance, p.Node.Name)])
 			if n == nil {
-				n = d.usableNodeOf(p.Node.Group, p.Node.Instance)
+				n = pr.usableNodeOf(p.Node.Group, p.Node.Instance)
 			}
-			d.newNodes[p.Node], taken[n] = n, true
+			pr.newNodes[p.Node], taken[n] = n, true
 		}
 	}
-	launched := d.launchedNodes(upcoming, taken)
-	for _, promise := range d.snapshot.Promises {
+	launched := pr.launchedNodes(upcoming, taken)
+	for _, promise := range pr.snapshot.Promises {
 		for _, p := range promise.Places {
 			request, _, _ := strings.Cut(p.Node.Name, "/")
-			if d.newNodes[p.Node] != nil || p.Node.Instance != "" {
+			if pr.newNodes[p.Node] != nil || p.Node.Instance != "" {
 				continue
 			}
 			isEqual := func(n *placement.Node) bool {
 				return n.Group == p.Node.Group && (p.Node.Zone == "" || n.Zone == p.Node.Zone)
 			}
 			if k := slices.IndexFunc(launched[request], isEqual); k >= 0 {
-				d.newNodes[p.Node] = launched[request][k]
+				pr.newNodes[p.Node] = launched[request][k]
 				launched[request] = slices.Delete(launched[request], k, k+1)
 			}
 		}
@@ -81,12 +81,12 @@ func (d *decision) findPromisedNodes() {
 }
 
 // launchedNodes returns the nodes of each open request that have an instance and are not taken.
-func (d *decision) launchedNodes(upcoming map[string]*placement.Node, taken map[*placement.Node]bool) map[string][]*placement.Node {
+func (pr *promises) launchedNodes(upcoming map[string]*placement.Node, taken map[*placement.Node]bool) map[string][]*placement.Node {
 	nodes := map[string][]*placement.Node{}
-	for _, b := range d.snapshot.CapacityRequests {
+	for _, b := range pr.snapshot.CapacityRequests {
 		for _, part := range b.Nodes {
 			for _, id := range part.Instances {
-				if n := cmp.Or(upcoming[id], d.usableNodeOf(part.Group, id)); n != nil && !taken[n] {
+				if n := cmp.Or(upcoming[id], pr.usableNodeOf(part.Group, id)); n != nil && !taken[n] {
 					nodes[b.Request] = append(nodes[b.Request], n)
 				}
 			}
@@ -96,10 +96,10 @@ func (d *decision) launchedNodes(upcoming map[string]*placement.Node, taken map[
 }
 
 // usableNodeOf returns the node of an instance, or nil if it has no usable one.
-func (d *decision) usableNodeOf(group, instance string) *placement.Node {
-	if g := d.snapshot.NodeGroup(group); g != nil {
+func (pr *promises) usableNodeOf(group, instance string) *placement.Node {
+	if g := pr.snapshot.NodeGroup(group); g != nil {
 		if i := g.Instance(instance); i != nil {
-			return d.nodes.ByName[i.Node]
+			return pr.nodes.ByName[i.Node]
 		}
 	}
 	return nil

@@ -1,10 +1,7 @@
 package scheduler
 
 import (
-	"slices"
-
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -15,56 +12,41 @@ import (
 
 // refusalOfQueue returns why the queue of a gang would not admit it even if nothing else ran there. It returns nil if the queue would admit
 // the gang, or if the gang itself is the obstacle.
-func (d *decision) refusalOfQueue(g *gang.Info) *facts.Result {
-	if r := d.notAdmitted(g); r != nil {
+func (ru *rules) refusalOfQueue(g *gang.Info) *facts.Result {
+	if r := ru.notAdmitted(g); r != nil {
 		switch r.Cause {
 		case facts.MissingQueue, facts.InvalidQueue, facts.ParentQueue, facts.OtherNamespace:
 			return r
 		}
 		return nil
 	}
-	if limit := d.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
+	if limit := ru.queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
 		return &facts.Result{Limit: limit}
 	}
 	return nil
 }
 
 // isHeldUpByQueue reports whether the queue of a gang is in a state in which the gang could not have started.
-func (d *decision) isHeldUpByQueue(g *gang.Info) bool {
-	_, isAboveLimit := d.queues.ByName[g.Queue].AboveLimitSince(g.Requested)
-	return isAboveLimit || d.refusalOfQueue(g) != nil
+func (ru *rules) isHeldUpByQueue(g *gang.Info) bool {
+	_, isAboveLimit := ru.queues.ByName[g.Queue].AboveLimitSince(g.Requested)
+	return isAboveLimit || ru.refusalOfQueue(g) != nil
 }
 
 // keepsPurchase reports whether nodes are kept for pods of a gang that its queue or its budget does not let start at the moment. That ends
 // with the provision timeout at the latest.
-func (d *decision) keepsPurchase(g *gang.Info) bool {
-	if d.purchases[g.ID] == nil {
+func (ru *rules) keepsPurchase(g *gang.Info) bool {
+	if ru.purchases[g.ID] == nil {
 		return false
 	}
-	o := d.outcome(g)
+	o := ru.outcome(g)
 	isRefused := func(r *facts.Result) bool { return r != nil && !r.Holds && (r.Limit != nil || r.OverBudget != nil) }
-	return d.isHeldUpByQueue(g) || isRefused(&o.Result) || isRefused(o.Next)
+	return ru.isHeldUpByQueue(g) || isRefused(&o.Result) || isRefused(o.Next)
 }
 
 // awaitsLimitCorrection reports whether an item has to wait before it evicts, because its queue is above its limit. The item would have to
 // evict the whole excess in addition to what it needs, so a single pod could stop all work of a team for a mistyped limit.
-func (d *decision) awaitsLimitCorrection(item *queue.Item) bool {
+func (ru *rules) awaitsLimitCorrection(item *queue.Item) bool {
 	g := item.Gang
-	since, isAbove := d.queues.ByName[g.Queue].AboveLimitSince(item.Request)
-	return isAbove && (d.purchases[g.ID] != nil || !d.hasPassed(since.Add(snapshot.CorrectionTime)))
-}
-
-// exceptWarmNodes leaves out the terminations of idle nodes if a queue that keeps nodes warm has just gone missing. Warm nodes have usually
-// been idle for long, so they would be terminated at once. Without the queue, it is not known which of the idle nodes they are.
-func (d *decision) exceptWarmNodes(terminations []plan.Step) []plan.Step {
-	isRecent := func(name string) bool {
-		return !d.hasPassed(d.snapshot.MissingQueues[name].Add(snapshot.CorrectionTime))
-	}
-	if len(d.snapshot.MissingQueues) == 0 || !slices.ContainsFunc(d.snapshot.MissingWarmQueues(), isRecent) {
-		return terminations
-	}
-	return slices.DeleteFunc(terminations, func(step plan.Step) bool {
-		t, _ := step.(plan.TerminateNode)
-		return t.Cause == plan.NodeIdle
-	})
+	since, isAbove := ru.queues.ByName[g.Queue].AboveLimitSince(item.Request)
+	return isAbove && (ru.purchases[g.ID] != nil || !ru.hasPassed(since.Add(snapshot.CorrectionTime)))
 }

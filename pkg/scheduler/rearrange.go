@@ -34,9 +34,9 @@ func (p promise) search() placement.Search {
 const maxRearrangedPods = 64
 
 // promiseUnbound records the pods of a result that have a place on usable nodes, and are not bound.
-func (d *decision) promiseUnbound(result *facts.Result) {
+func (pr *promises) promiseUnbound(result *facts.Result) {
 	p := promise{item: result.Item, upTo: placement.Terminating}
-	p.awaitsOthersVictims = awaitsTermination(result) && result.Victims == nil && len(d.evictions) > 0
+	p.awaitsOthersVictims = awaitsTermination(result) && result.Victims == nil && len(pr.evictions) > 0
 	if result.Reason == plan.Running {
 		p.upTo = placement.Free
 	} else if !awaitsTermination(result) {
@@ -49,7 +49,7 @@ func (d *decision) promiseUnbound(result *facts.Result) {
 		}
 	}
 	if len(p.pods) > 0 {
-		d.setMade(append(d.made, p))
+		pr.setMade(append(pr.made, p))
 	}
 }
 
@@ -59,23 +59,23 @@ func awaitsTermination(r *facts.Result) bool {
 
 // renew promises placed pods their nodes although their gang has no turn in this decision. They cannot be moved if running pods tie the
 // gang to a domain.
-func (d *decision) renew(g *gang.Info, placed []*snapshot.Pod) {
+func (pr *promises) renew(g *gang.Info, placed []*snapshot.Pod) {
 	if len(placed) > 0 && (!g.RequiresDomain() || len(g.Running) == 0) {
-		d.setMade(append(d.made, promise{item: &queue.Item{Gang: g}, pods: placed, upTo: placement.Terminating}))
+		pr.setMade(append(pr.made, promise{item: &queue.Item{Gang: g}, pods: placed, upTo: placement.Terminating}))
 	}
 }
 
 // revoke takes all pods of a gang off the nodes that this decision has given them.
-func (d *decision) revoke(g *gang.Info) {
-	d.liftGang(g)
-	d.unplace(d.nodes.PlacedSince(0, g.ID))
-	d.setMade(slices.DeleteFunc(slices.Clone(d.made), func(p promise) bool { return p.item.Gang == g }))
+func (pr *promises) revoke(g *gang.Info) {
+	pr.liftGang(g)
+	pr.unplace(pr.nodes.PlacedSince(0, g.ID))
+	pr.setMade(slices.DeleteFunc(slices.Clone(pr.made), func(p promise) bool { return p.item.Gang == g }))
 }
 
-func (d *decision) setMade(made []promise) {
-	before := d.made
-	d.made = made
-	d.journal.Record(func() { d.made = before })
+func (pr *promises) setMade(made []promise) {
+	before := pr.made
+	pr.made = made
+	pr.journal.Record(func() { pr.made = before })
 }
 
 // areFew reports whether some promises are small enough to be placed again.
@@ -91,12 +91,12 @@ func areFew(promises []promise) bool {
 
 // movable returns the promises whose pods may be placed again, or nil if they are too many. They include the victims that this decision
 // moves to other nodes.
-func (d *decision) movable() []promise {
-	if !areFew(d.made) {
+func (pr *promises) movable() []promise {
+	if !areFew(pr.made) {
 		return nil
 	}
-	promises := slices.Clone(d.made)
-	for _, e := range d.evictions {
+	promises := slices.Clone(pr.made)
+	for _, e := range pr.evictions {
 		if e.Relocates && e.Successors == nil {
 			promises = append(promises, promise{item: &queue.Item{Gang: e.Gang}, pods: e.Pods, upTo: placement.Terminating})
 		}
@@ -106,14 +106,14 @@ func (d *decision) movable() []promise {
 
 // placeBeforeOthers places an item on free or terminating capacity as if its turn had come before those of the gangs that wait with a
 // promise. It succeeds only if all of them start as soon as before.
-func (d *decision) placeBeforeOthers(item *queue.Item) facts.Result {
-	if len(d.made) == 0 || item.Request.MilliGPU > d.nodes.GPUsFreeSoon {
+func (pr *promises) placeBeforeOthers(item *queue.Item) facts.Result {
+	if len(pr.made) == 0 || item.Request.MilliGPU > pr.nodes.GPUsFreeSoon {
 		return facts.Result{}
 	}
-	others := slices.DeleteFunc(d.movable(), func(p promise) bool { return p.item.Gang == item.Gang })
+	others := slices.DeleteFunc(pr.movable(), func(p promise) bool { return p.item.Gang == item.Gang })
 	for _, upTo := range []placement.Availability{placement.Free, placement.Terminating} {
-		mayHelp := len(others) > 0 && (upTo == placement.Free || d.nodes.HasTerminatingPods())
-		if mayHelp && d.rearrange(append([]promise{{item: item, pods: item.Pods, upTo: upTo}}, others...), nil) {
+		mayHelp := len(others) > 0 && (upTo == placement.Free || pr.nodes.HasTerminatingPods())
+		if mayHelp && pr.rearrange(append([]promise{{item: item, pods: item.Pods, upTo: upTo}}, others...), nil) {
 			return facts.Result{Reason: reasonFor[upTo], Holds: true}
 		}
 	}
@@ -122,34 +122,34 @@ func (d *decision) placeBeforeOthers(item *queue.Item) facts.Result {
 
 // rearrange takes the pods of some promises off their nodes, makes a change unless that is nil, and places the pods again. If the change
 // is not possible or the pods no longer fit, it changes nothing and returns false.
-func (d *decision) rearrange(promises []promise, change func() bool) bool {
-	checkpoint := d.journal.Checkpoint()
+func (pr *promises) rearrange(promises []promise, change func() bool) bool {
+	checkpoint := pr.journal.Checkpoint()
 	for _, promise := range promises {
 		for _, p := range promise.pods {
-			if n := d.nodes.NodeOf(p); n != nil {
-				d.nodes.Unplace(p, n)
+			if n := pr.nodes.NodeOf(p); n != nil {
+				pr.nodes.Unplace(p, n)
 			}
 		}
 	}
-	changes := len(d.nodes.Changes)
-	if (change != nil && !change()) || !d.placeTogether(promises) {
-		d.journal.Rollback(checkpoint)
+	changes := len(pr.nodes.Changes)
+	if (change != nil && !change()) || !pr.placeTogether(promises) {
+		pr.journal.Rollback(checkpoint)
 		return false
 	}
 	for _, p := range promises {
-		moved := d.nodes.PlacedSince(changes, p.item.Gang.ID)
-		d.follow(&d.outcome(p.item.Gang).Bind, moved)
-		for _, r := range d.resultsOf(p.item) {
-			d.follow(&r.Placed, moved)
+		moved := pr.nodes.PlacedSince(changes, p.item.Gang.ID)
+		pr.follow(&pr.outcome(p.item.Gang).Bind, moved)
+		for _, r := range pr.resultsOf(p.item) {
+			pr.follow(&r.Placed, moved)
 		}
 	}
 	return true
 }
 
 // follow updates a list of placements after some pods were moved.
-func (d *decision) follow(placed *[]snapshot.PlannedChange, moved []snapshot.PlannedChange) {
+func (pr *promises) follow(placed *[]snapshot.PlannedChange, moved []snapshot.PlannedChange) {
 	before := *placed
-	d.journal.Record(func() { *placed = before })
+	pr.journal.Record(func() { *placed = before })
 	*placed = slices.Clone(before)
 	for _, c := range moved {
 		if k := slices.IndexFunc(before, func(o snapshot.PlannedChange) bool { return o.Pod == c.Pod }); k >= 0 {
@@ -167,17 +167,17 @@ const (
 
 // placeTogether places the pods of all promises, or of none, and reports which. A promise that does not fit after the others goes first in the
 // next attempt, because they may have more choices. If no order works, the search also backtracks over the nodes of the earlier promises.
-func (d *decision) placeTogether(promises []promise) bool {
+func (pr *promises) placeTogether(promises []promise) bool {
 	var pods []*snapshot.Pod
 	upTo := placement.Free
 	for _, p := range promises {
 		pods, upTo = append(pods, p.pods...), max(upTo, p.upTo)
 	}
-	if !d.nodes.HasGPUsFor(pods, upTo) {
+	if !pr.nodes.HasGPUsFor(pods, upTo) {
 		return false
 	}
 	for range promises {
-		failed := d.placeInOrder(promises)
+		failed := pr.placeInOrder(promises)
 		if failed <= 0 {
 			return failed < 0
 		}
@@ -186,41 +186,41 @@ func (d *decision) placeTogether(promises []promise) bool {
 	if len(promises) > maxNestedPromises {
 		return false
 	}
-	began := d.nodes.Evaluated
-	defer func() { d.nestedWork += d.nodes.Evaluated - began }()
-	return d.placeNested(promises, began+maxNestedWork-d.nestedWork)
+	began := pr.nodes.Evaluated
+	defer func() { pr.nestedWork += pr.nodes.Evaluated - began }()
+	return pr.placeNested(promises, began+maxNestedWork-pr.nestedWork)
 }
 
 // placeNested places the first promise so that the others fit after it. It gives up when Model.Evaluated reaches the limit.
-func (d *decision) placeNested(promises []promise, limit int64) bool {
+func (pr *promises) placeNested(promises []promise, limit int64) bool {
 	if len(promises) == 0 {
 		return true
 	}
-	if d.nodes.Evaluated >= limit {
-		d.nodes.CutShort = true
+	if pr.nodes.Evaluated >= limit {
+		pr.nodes.CutShort = true
 		return false
 	}
 	search := promises[0].search()
-	search.Then = func() bool { return d.placeNested(promises[1:], limit) }
-	ok, _ := d.nodes.Place(promises[0].pods, search)
+	search.Then = func() bool { return pr.placeNested(promises[1:], limit) }
+	ok, _ := pr.nodes.Place(promises[0].pods, search)
 	return ok
 }
 
 // placeInOrder places the pods of all promises and returns -1. If one does not fit, it changes nothing and returns the index of that promise.
-func (d *decision) placeInOrder(promises []promise) (failed int) {
-	checkpoint := d.journal.Checkpoint()
+func (pr *promises) placeInOrder(promises []promise) (failed int) {
+	checkpoint := pr.journal.Checkpoint()
 	failed = slices.IndexFunc(promises, func(p promise) bool {
-		ok, _ := d.nodes.Place(p.pods, p.search()) // An error is reported at the item's own turn.
+		ok, _ := pr.nodes.Place(p.pods, p.search()) // An error is reported at the item's own turn.
 		return !ok
 	})
 	if failed >= 0 {
-		d.journal.Rollback(checkpoint)
+		pr.journal.Rollback(checkpoint)
 	}
 	return failed
 }
 
 // resultsOf returns the results that a gang's status may read about an item.
-func (d *decision) resultsOf(item *queue.Item) []*facts.Result {
-	o := d.outcome(item.Gang)
+func (pr *promises) resultsOf(item *queue.Item) []*facts.Result {
+	o := pr.outcome(item.Gang)
 	return slices.DeleteFunc([]*facts.Result{&o.Result, o.Next}, func(r *facts.Result) bool { return r == nil || r.Item != item })
 }

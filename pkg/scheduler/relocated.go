@@ -14,33 +14,33 @@ import (
 // eviction succeeds, and the replacements may belong to a gang that does not exist yet.
 
 // keepForReplacements keeps the places and the quota of relocated pods whose replacements cannot have a turn yet.
-func (d *decision) keepForReplacements(r *snapshot.Relocation) {
-	d.requeueAt(r.Until)
-	k := slices.IndexFunc(d.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
+func (pr *promises) keepForReplacements(r *snapshot.Relocation) {
+	pr.requeueAt(r.Until)
+	k := slices.IndexFunc(pr.ordered, func(g *gang.Info) bool { return belongsTo(g, r) && !g.Settled && !g.Deleted })
 	var g *gang.Info
 	pods := r.Unreplaced()
 	if k >= 0 {
-		g, pods = d.ordered[k], d.awaitingRestart(d.ordered[k], r)
+		g, pods = pr.ordered[k], pr.awaitingRestart(pr.ordered[k], r)
 	} else if len(pods) > 0 {
-		g = d.gangs[pods[0].Gang]
+		g = pr.gangs[pods[0].Gang]
 	}
 	for k, p := range pods {
 		pods[k] = new(*p)
 		pods[k].Node, pods[k].Terminating = "", false
 	}
-	unplaced, _ := d.putBack(pods, d.resolve(r.Destinations))
+	unplaced, _ := pr.putBack(pods, pr.resolve(r.Destinations))
 	for _, p := range unplaced {
-		d.keep(p, placement.Search{Accept: func(n *placement.Node) bool { return n.Availability == placement.Free && !leaves(r, n) }})
+		pr.keep(p, placement.Search{Accept: func(n *placement.Node) bool { return n.Availability == placement.Free && !leaves(r, n) }})
 	}
 	if g == nil {
 		return
 	}
-	d.queues.Use(g, gang.Sum(pods), snapshot.Resources{})
-	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return !d.kept[p] })
+	pr.queues.Use(g, gang.Sum(pods), snapshot.Resources{})
+	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return !pr.kept[p] })
 	for _, p := range pods {
-		d.setPromised(p, nil, false)
+		pr.setPromised(p, nil, false)
 	}
-	d.renew(g, pods)
+	pr.renew(g, pods)
 }
 
 func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
@@ -54,15 +54,15 @@ func leaves(r *snapshot.Relocation, n *placement.Node) bool {
 }
 
 // movingPods counts the pods of a subgroup that this decision or an earlier one has moved, and whose replacements do not run yet.
-func (d *decision) movingPods(g *gang.Info, group string) (n int) {
+func (pr *promises) movingPods(g *gang.Info, group string) (n int) {
 	var pods []*snapshot.Pod
-	for _, r := range d.snapshot.Relocations {
+	for _, r := range pr.snapshot.Relocations {
 		if belongsTo(g, r) {
 			pods = append(pods, r.Unreplaced()...)
 		}
 	}
-	for k := 0; k < len(d.evictions) && d.victims.OfGang[g.ID] > 0; k++ {
-		if e := d.evictions[k]; e.Gang == g && e.Relocates {
+	for k := 0; k < len(pr.evictions) && pr.victims.OfGang[g.ID] > 0; k++ {
+		if e := pr.evictions[k]; e.Gang == g && e.Relocates {
 			pods = append(pods, e.Pods...)
 		}
 	}
@@ -76,11 +76,11 @@ func (d *decision) movingPods(g *gang.Info, group string) (n int) {
 
 // awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
 // until its old pods are gone and all new ones exist. The old pods say what the missing ones will need.
-func (d *decision) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
-	if g.HasMinimum || len(g.Running) > 0 || d.outcome(g).Result.Holds {
+func (pr *promises) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
+	if g.HasMinimum || len(g.Running) > 0 || pr.outcome(g).Result.Holds {
 		return nil
 	}
-	blocked := d.blocked(d.nextItem(g))
+	blocked := pr.rules.blocked(pr.nextItem(g))
 	if blocked == nil || blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods {
 		return nil
 	}

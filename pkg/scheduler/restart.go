@@ -5,7 +5,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -18,25 +17,25 @@ import (
 //
 // If that place is on new nodes, the gang keeps running until they are usable, so that it loses nothing if the cloud refuses them. mayBuy is
 // false when that time has come.
-func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
-	if !o.Restartable || !lacksCapacity(o) || d.isTruncated() {
+func (rc *recovery) restart(o *facts.Outcome, mayBuy bool) bool {
+	if !o.Restartable || !lacksCapacity(o) || rc.isTruncated() {
 		return false
 	}
-	checkpoint, before, evictions := d.journal.Checkpoint(), d.victims.Evicted, len(d.evictions)
-	victim := d.preemption.EvictGang(o.Info)
+	checkpoint, before, evictions := rc.journal.Checkpoint(), rc.victims.Evicted, len(rc.evictions)
+	victim := rc.preemption.EvictGang(o.Info)
 	var result facts.Result
-	if victim != nil && !d.evictsTooMany(before) {
-		result = d.scheduleAgain(o.Info, mayBuy)
+	if victim != nil && !rc.finder.evictsTooMany(before) {
+		result = rc.scheduleAgain(o.Info, mayBuy)
 	}
 	if !result.Holds {
-		d.journal.Rollback(checkpoint)
+		rc.journal.Rollback(checkpoint)
 		return false
 	}
-	for k := evictions; k < len(d.evictions); k++ {
-		d.evictions[k].Beneficiary, d.evictions[k].Item = o.Info, nil
+	for k := evictions; k < len(rc.evictions); k++ {
+		rc.evictions[k].Beneficiary, rc.evictions[k].Item = o.Info, nil
 	}
 	if result.Reason == plan.WaitingForNodes && (result.Purchase == nil || !needsPendingPods(result.Purchase)) {
-		d.preemption.Spare(victim)
+		rc.preemption.Spare(victim)
 		o.AwaitsRestart = true
 		if result.Purchase != nil {
 			o.Result, o.Purchase = result, result.Purchase
@@ -48,28 +47,28 @@ func (d *decision) restart(o *facts.Outcome, mayBuy bool) bool {
 		e.Successors = append(e.Successors, c.Pod)
 	}
 	if result.Reason == plan.WaitingForPreemption {
-		d.renew(o.Info, e.Successors)
+		rc.promises.renew(o.Info, e.Successors)
 	}
-	d.evictions = append(d.evictions, e)
+	rc.evictions = append(rc.evictions, e)
 	return true
 }
 
 // scheduleAgain finds capacity for the pods that will replace an evicted gang.
-func (d *decision) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
+func (rc *recovery) scheduleAgain(g *gang.Info, mayBuy bool) facts.Result {
 	again := g.Restarted()
 	item := &queue.Item{Gang: again, Pods: again.Missing, Request: again.MissingRequest}
-	if d.queues.Exceeded(again, item.Request, queue.Allocated) != nil {
+	if rc.queues.Exceeded(again, item.Request, queue.Allocated) != nil {
 		return facts.Result{}
 	}
-	defer delete(d.outcomes, again)
-	result := d.take(item, func(w way) bool {
+	defer delete(rc.outcomes, again)
+	result := rc.chooser.take(item, func(w way) bool {
 		// The new pods are created when the old ones are gone, so they can neither start now nor be shown to the autoscaler.
 		needsPods := onlyFree(w) || w.asksAutoscaler
 		return simple(w) && !needsPods && (mayBuy || w.upTo == placement.Terminating)
 	})
 	// The gang's own nodes may be what keeps it from buying others. It then has to leave them first.
-	if mayBuy && !result.Holds && result.OverBudget == nil && d.holdRoom(item) {
-		return d.charge(item, facts.Result{Reason: plan.WaitingForPreemption, Holds: true})
+	if mayBuy && !result.Holds && result.OverBudget == nil && rc.finder.holdRoom(item) {
+		return rc.chooser.charge(item, facts.Result{Reason: plan.WaitingForPreemption, Holds: true})
 	}
 	return result
 }
@@ -80,30 +79,20 @@ func needsPendingPods(p *scaling.Purchase) bool {
 	return slices.ContainsFunc(orders, func(o scaling.Order) bool { return o.Group.NeedsPods })
 }
 
-// hasBoughtForRestart reports whether a gang below its minimum is waiting for nodes that its running pods keep it from using.
-func (d *decision) hasBoughtForRestart(g *gang.Info) bool {
-	if !g.Restartable || !g.WasComplete || !g.RequiresDomain() {
-		return false
-	}
-	bought := 0
-	for _, b := range d.snapshot.CapacityRequests {
-		for _, part := range b.Nodes {
-			if b.Gang == g.ID && d.purchases[g.ID] != nil {
-				bought += part.Count
-			}
-		}
-	}
-	return bought > len(g.Missing) && slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool { return !d.victims.IsEvicted(p) })
-}
-
 // restartOnPurchase restarts a gang whose new nodes are usable, but are not where its running pods are. It reports whether it did so. A gang
 // that only has to evict other work for the rest of its missing pods is not restarted, and neither is a gang that lacks only elastic pods.
-func (d *decision) restartOnPurchase(missing *queue.Item) bool {
+func (rc *recovery) restartOnPurchase(missing *queue.Item) bool {
 	g := missing.Gang
 	hasLostPods := g.WasComplete && missing.Unit == nil && !g.Finishing && len(g.Running) > 0
-	isDue := g.BelowMinimumGrace >= 0 && !d.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace))
-	if !hasLostPods || !isDue || d.getsRoom(missing) {
+	isDue := g.BelowMinimumGrace >= 0 && !rc.now.Before(g.BelowMinimumSince.Add(g.BelowMinimumGrace))
+	if !hasLostPods || !isDue || rc.getsRoom(missing) {
 		return false
 	}
-	return d.restart(d.outcome(g), false)
+	return rc.restart(rc.outcome(g), false)
+}
+
+// getsRoom reports whether an item fits on the existing nodes once other pods have terminated or have been evicted. It changes nothing.
+func (rc *recovery) getsRoom(item *queue.Item) bool {
+	defer rc.journal.Rollback(rc.journal.Checkpoint())
+	return rc.chooser.take(item, onUsableNodes).Holds
 }

@@ -11,8 +11,8 @@ import (
 )
 
 // writeForAutoscaler adds to the plan which pods the cluster's autoscaler gets to see, and since when they have been waiting for it.
-func (d *decision) writeForAutoscaler(tried []*facts.Outcome) {
-	if !d.snapshot.Autoscaler.Exists() {
+func (wr *writer) writeForAutoscaler(tried []*facts.Outcome) {
+	if !wr.snapshot.Autoscaler.Exists() {
 		return
 	}
 	var waits []snapshot.AutoscalerWait
@@ -21,37 +21,37 @@ func (d *decision) writeForAutoscaler(tried []*facts.Outcome) {
 			if !r.Holds || r.Reason != plan.WaitingForNodes || o.AwaitsRestart {
 				continue
 			}
-			d.markUnschedulable(r)
+			wr.markUnschedulable(r)
 			if a := r.Autoscaler; a != nil {
 				waits = append(waits, a.AutoscalerWait)
-				d.requeueAt(a.Deadline)
-				d.requeueAt(a.Since.Add(d.preemptionDelay(o.Info)))
+				wr.requeueAt(a.Deadline)
+				wr.requeueAt(a.Since.Add(wr.rules.preemptionDelay(o.Info)))
 			}
 		}
 	}
-	for _, w := range d.autoscalerWaits.Failed() { // These come last, so that a new wait replaces them.
+	for _, w := range wr.autoscalerWaits.Failed() { // These come last, so that a new wait replaces them.
 		waits = append(waits, w.AutoscalerWait)
-		d.requeueAt(w.RetryAt)
+		wr.requeueAt(w.RetryAt)
 	}
 	compare := func(a, b snapshot.AutoscalerWait) int {
 		return cmp.Or(cmp.Compare(a.Gang, b.Gang), cmp.Compare(a.Group, b.Group))
 	}
 	slices.SortStableFunc(waits, compare)
-	d.plan.AutoscalerWaits = slices.CompactFunc(waits, func(a, b snapshot.AutoscalerWait) bool { return compare(a, b) == 0 })
+	wr.plan.AutoscalerWaits = slices.CompactFunc(waits, func(a, b snapshot.AutoscalerWait) bool { return compare(a, b) == 0 })
 }
 
 // markUnschedulable shows the autoscaler the pods of an item that waits for nodes. That includes the pods for which capacity is held on
 // existing nodes. The autoscaler would otherwise take that capacity for free, and either add too few nodes or remove the existing ones.
-func (d *decision) markUnschedulable(r *facts.Result) {
+func (wr *writer) markUnschedulable(r *facts.Result) {
 	mark := func(p *snapshot.Pod, heldOn string) {
 		if p.Exists() {
-			d.plan.Unschedulable = append(d.plan.Unschedulable, plan.UnschedulablePod{PodRef: plan.RefOfPod(p), ExistingNode: heldOn})
+			wr.plan.Unschedulable = append(wr.plan.Unschedulable, plan.UnschedulablePod{PodRef: plan.RefOfPod(p), ExistingNode: heldOn})
 		}
 	}
 	for _, c := range r.Placed {
-		n := d.nodes.Find(c.Node)
+		n := wr.nodes.Find(c.Node)
 		hasRoomNow := n != nil && n.Availability == placement.Free && !n.Free().IsNegative()
-		if hasRoomNow && (r.Autoscaler != nil || n.Group == "") && d.isForAutoscaler(c.Pod) {
+		if hasRoomNow && (r.Autoscaler != nil || n.Group == "") && wr.isForAutoscaler(c.Pod) {
 			mark(c.Pod, n.Name)
 		}
 	}

@@ -89,21 +89,21 @@ var (
 )
 
 // waysFor yields the tiers of an item in their order. mayUse says which of their ways the item is allowed to take.
-func (d *decision) waysFor(item *queue.Item) iter.Seq[tier] {
+func (ru *rules) waysFor(item *queue.Item) iter.Seq[tier] {
 	return func(yield func(tier) bool) {
 		if yield(freeCapacity) && yield(freeSoon) {
-			slices.Values(d.orderFor(item))(yield)
+			slices.Values(ru.orderFor(item))(yield)
 		}
 	}
 }
 
-func (d *decision) orderFor(item *queue.Item) []tier {
+func (ru *rules) orderFor(item *queue.Item) []tier {
 	switch {
-	case d.evictsBeforeAutoscaler(item):
+	case ru.evictsBeforeAutoscaler(item):
 		return evictionsFirst
-	case d.evictsFirst(item.Gang):
+	case ru.evictsFirst(item.Gang):
 		return autoscalerFirst
-	case d.prefersNodes(item.Gang):
+	case ru.prefersNodes(item.Gang):
 		return byPrice
 	}
 	return nodesFirst
@@ -113,27 +113,27 @@ func (d *decision) orderFor(item *queue.Item) []tier {
 const maxUnsharedAttempts = 2
 
 // mayUse reports whether an item is allowed to take a way now.
-func (d *decision) mayUse(item *queue.Item, w way) bool {
+func (ru *rules) mayUse(item *queue.Item, w way) bool {
 	g := item.Gang
 	switch {
 	case w.asksAutoscaler:
-		return d.snapshot.Autoscaler.Exists() && d.mayAskAutoscaler(item)
+		return ru.snapshot.Autoscaler.Exists() && ru.mayAskAutoscaler(item)
 	case w.unshared:
-		return d.market != nil && mayWaitForUnshared(item) && g.PurchaseAttempts < maxUnsharedAttempts
+		return ru.market != nil && mayWaitForUnshared(item) && g.PurchaseAttempts < maxUnsharedAttempts
 	case w.rearranges:
-		return !d.isTruncated()
+		return !ru.isTruncated()
 	case !w.evicts:
 		return true
-	case w.upTo == placement.Purchased && (d.market == nil || d.failed[g.ID]):
+	case w.upTo == placement.Purchased && (ru.market == nil || ru.failed[g.ID]):
 		return false
 	case !w.stopsWork():
-		return d.preemption.HasUnused() && d.mayEvict(item)
+		return ru.preemption.HasUnused() && ru.mayEvict(item)
 	case w.upTo == placement.Booting: // Only a gang whose own nodes are booting may count on victims for later.
-		return d.purchases[g.ID] != nil && d.mayStopWork(item)
+		return ru.purchases[g.ID] != nil && ru.mayStopWork(item)
 	case w.upTo == placement.Purchased && !w.exchanges:
-		return d.purchases[g.ID] == nil && d.mayStopWork(item)
+		return ru.purchases[g.ID] == nil && ru.mayStopWork(item)
 	}
-	return !d.triesOtherNodes(g) && d.mayStopWork(item)
+	return !ru.triesOtherNodes(g) && ru.mayStopWork(item)
 }
 
 // mayWaitForUnshared reports whether an item may wait for nodes of its own although it has another place. What that saves is known only if
@@ -157,3 +157,25 @@ func onlyFree(w way) bool { return w == way{} }
 
 // onUsableNodes selects the ways that need no new node.
 func onUsableNodes(w way) bool { return simple(w) && w.upTo <= placement.Terminating }
+
+// scopeOf returns the ways that a claim covers. These are the promised nodes, and other capacity that is free or on its way. A purchase
+// gives no right to start on other nodes, but its minimum may hold, buy and count on whatever it needs beside the new ones.
+func (ru *rules) scopeOf(c claim, item *queue.Item) scope {
+	g := item.Gang
+	hasBought := item.Unit == nil && ru.purchases[g.ID] != nil
+	hasReserved := item.Unit == nil && c == planned
+	isOverdue := c == planned && ru.preemptionDelay(g) > 0 && ru.evictsFirst(g)
+	return func(w way) bool {
+		switch {
+		case w.asksAutoscaler:
+			return hasBought || (item.Unit == nil && ru.expectsNodes(g, nil))
+		case w.upTo == placement.Purchased, w.partial:
+			return hasBought && w.promised
+		case w.evicts:
+			return hasBought && w.upTo == placement.Booting
+		case w.upTo == placement.Booting:
+			return !isOverdue && (w.promised || hasBought || hasReserved)
+		}
+		return w.promised || (simple(w) && c != purchased)
+	}
+}

@@ -9,9 +9,21 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
+
+// grants sizes the worker groups of RayClusters.
+type grants struct {
+	*decision
+	rules    *rules
+	promises *promises
+	chooser  *chooser
+
+	// coming has the replicas that Ray's autoscaler wants and is about to create, and for which nodes will then be bought.
+	coming []*queue.Item
+}
 
 type workerGroup struct {
 	gang  snapshot.GangID
@@ -29,11 +41,11 @@ type removal struct {
 }
 
 // removals returns, for each worker group, the evicted pods that can be removed by resizing the group.
-func (d *decision) removals() map[workerGroup]*removal {
+func (gr *grants) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
-	for _, e := range d.evictions {
+	for _, e := range gr.evictions {
 		g := e.Gang
-		if e.Whole || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || d.now.Before(g.Ray.FieldConflictUntil) {
+		if e.Whole || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.now.Before(g.Ray.FieldConflictUntil) {
 			continue
 		}
 		for _, p := range e.Pods {
@@ -57,24 +69,24 @@ func (d *decision) removals() map[workerGroup]*removal {
 }
 
 // resizeSteps returns the steps that change worker groups, and the UIDs of the pods that these steps remove.
-func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
-	removals := d.removals()
-	for g := range d.outcomes {
+func (gr *grants) resizeSteps() (steps []plan.Step, removed map[string]bool) {
+	removals := gr.removals()
+	for g := range gr.outcomes {
 		if g.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
-			d.resizable[g.ID] = g
+			gr.resizable[g.ID] = g
 		}
 	}
-	for _, e := range d.evictions {
+	for _, e := range gr.evictions {
 		if e.Gang.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
-			d.resizable[e.Gang.ID] = e.Gang
+			gr.resizable[e.Gang.ID] = e.Gang
 		}
 	}
-	for _, g := range d.reclaimable {
-		d.resizable[g.ID] = g
+	for _, g := range gr.reclaimable {
+		gr.resizable[g.ID] = g
 	}
 	var all []plan.Step
-	for _, id := range slices.Sorted(maps.Keys(d.resizable)) {
-		all = append(all, d.workerStepsOf(d.resizable[id], removals)...)
+	for _, id := range slices.Sorted(maps.Keys(gr.resizable)) {
+		all = append(all, gr.workerStepsOf(gr.resizable[id], removals)...)
 	}
 	removed = map[string]bool{}
 	for _, step := range all {
@@ -83,7 +95,7 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 			steps = append(steps, step)
 			continue
 		}
-		if slices.ContainsFunc(d.evictions, func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
+		if slices.ContainsFunc(gr.evictions, func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
 			continue // The whole gang is being evicted.
 		}
 		if removal := removals[workerGroup{r.Gang.GangID(), r.Name}]; removal != nil {
@@ -99,58 +111,58 @@ func (d *decision) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 
 // workerStepsOf returns the steps that change a gang's worker groups. If there are none, and neither time nor free capacity can change
 // that, later decisions skip the gang until something happens to it.
-func (d *decision) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
-	d.current = g.Gang
+func (gr *grants) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
+	gr.current = g.Gang
 	var grants []scaling.Grant
 	for k := range g.Groups {
 		if g.Groups[k].Workers == nil {
 			continue
 		}
-		grant := d.grantFor(g, &g.Groups[k], removals[workerGroup{g.ID, g.Groups[k].Name}])
-		if grant = d.withoutIdleWorkers(g, &g.Groups[k], grant); grant != nil {
+		grant := gr.grantFor(g, &g.Groups[k], removals[workerGroup{g.ID, g.Groups[k].Name}])
+		if grant = gr.withoutIdleWorkers(g, &g.Groups[k], grant); grant != nil {
 			grants = append(grants, *grant)
 		}
 	}
-	alone := *d.snapshot
+	alone := *gr.snapshot
 	alone.Gangs = []*snapshot.Gang{g.Gang}
 	steps, next := scaling.WorkerSteps(&alone, grants)
-	d.requeueAt(next)
-	untouched := g.Settled && d.outcomes[g] == nil && d.victims.OfGang[g.ID] == 0
+	gr.requeueAt(next)
+	untouched := g.Settled && gr.outcomes[g] == nil && gr.victims.OfGang[g.ID] == 0
 	fixedSize := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !g.Ray.Opportunistic && g.Ray.IdleTimeout == 0
 	if len(steps) == 0 && next.IsZero() && untouched && fixedSize {
-		delete(d.resizable, g.ID)
+		delete(gr.resizable, g.ID)
 	}
 	return steps
 }
 
 // grantFor returns how many replicas a worker group may have, which is the replicas that run plus the replicas that got capacity. It
 // returns nil if the group should stay as it is, for example because the gang is not running.
-func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
-	o := d.outcomes[g]
+func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
+	o := gr.outcomes[g]
 	if o == nil {
 		o = &facts.Outcome{Info: g, Open: g.FirstUnits, Result: facts.Result{Reason: plan.Running}}
 	}
 	runs := o.Result.Reason == plan.Running && g.End == nil && (g.HasMinimum || len(o.Bind) > 0)
-	if !runs || d.now.Before(g.Ray.FieldConflictUntil) {
+	if !runs || gr.now.Before(g.Ray.FieldConflictUntil) {
 		return nil
 	}
-	if d.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
+	if gr.failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
 		return nil // Keep the workers, so that the next decision can buy other nodes or evict for them.
 	}
-	if r == nil && (d.queues.ByName[g.Queue] == nil || d.keepsPurchase(g)) {
+	if r == nil && (gr.queues.ByName[g.Queue] == nil || gr.rules.keepsPurchase(g)) {
 		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
 	}
 	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
-		remaining := d.remainingReplicas(o, grp)
+		remaining := gr.remainingReplicas(o, grp)
 		grant.Replicas = remaining + o.Replicas[grp.Name]
-		grant.Reason = d.explainer.Replicas(o, grp.Name, grant.Replicas > grp.Workers.Replicas)
+		grant.Reason = gr.explainer.Replicas(o, grp.Name, grant.Replicas > grp.Workers.Replicas)
 		switch {
 		case g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay:
 			// Capacity is held for workers that are moved, but KubeRay replaces them only if the limit still allows it.
-			grant.Replicas = max(grant.Replicas, remaining+grp.Workers.ReplicasFor(d.movingPods(g, grp.Name)))
-			d.addPossibleReplicas(o, grp, &grant)
-		case d.isStalled(grp.Workers): // Lowering the replicas would remove the existing pods, and not the missing ones.
+			grant.Replicas = max(grant.Replicas, remaining+grp.Workers.ReplicasFor(gr.promises.movingPods(g, grp.Name)))
+			gr.addPossibleReplicas(o, grp, &grant)
+		case gr.isStalled(grp.Workers): // Lowering the replicas would remove the existing pods, and not the missing ones.
 			grant.Replicas += grp.Workers.Missing / grp.Workers.Hosts
 		}
 	} else if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
@@ -169,11 +181,11 @@ func (d *decision) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *s
 }
 
 // remainingReplicas counts the replicas of a group that are running or being bound, and are not being evicted.
-func (d *decision) remainingReplicas(o *facts.Outcome, grp *snapshot.Subgroup) int {
+func (gr *grants) remainingReplicas(o *facts.Outcome, grp *snapshot.Subgroup) int {
 	pods := 0
 	for _, list := range [...][]*snapshot.Pod{o.Running, o.Missing} {
 		for _, p := range list {
-			if p.Group == grp.Name && !d.victims.IsEvicted(p) {
+			if p.Group == grp.Name && !gr.victims.IsEvicted(p) {
 				pods++
 			}
 		}
@@ -186,14 +198,14 @@ const maxPossibleReplicas = 64
 
 // addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. No capacity is held for
 // these replicas, and no nodes are bought until the autoscaler asks for them.
-func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
-	defer d.journal.Rollback(d.journal.Checkpoint())
+func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
+	defer gr.journal.Rollback(gr.journal.Checkpoint())
 	possible := *o // Work on a copy, so that a trial purchase does not become the gang's real one.
-	if d.market != nil {
-		possible.Purchase = d.trialPurchase(o.Info)
+	if gr.market != nil {
+		possible.Purchase = gr.trialPurchase(o.Info)
 	}
-	d.outcomes[o.Info] = &possible
-	defer func() { d.outcomes[o.Info] = o }()
+	gr.outcomes[o.Info] = &possible
+	defer func() { gr.outcomes[o.Info] = o }()
 	for n := 0; grant.Replicas < grp.Workers.UserMaxReplicas && n < maxPossibleReplicas; n++ {
 		pods := gang.PlannedReplica(grp)
 		item := &queue.Item{
@@ -203,11 +215,11 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			Unit:    &gang.Unit{Group: grp.Name, Pods: pods},
 		}
 		wanted := grp.Workers.AutoscalerWants()
-		result := d.tryPossibleReplica(item, wanted > grant.Replicas)
+		result := gr.tryPossibleReplica(item, wanted > grant.Replicas)
 		if !result.Holds {
-			why := d.explainer.Text(&result)
+			why := gr.explainer.Text(&result)
 			if n > 0 {
-				why = d.explainer.CeilingText(&result)
+				why = gr.explainer.CeilingText(&result)
 			}
 			grant.Reason = message.Format("%s: %s", result.Reason, why)
 			if wanted > grant.Replicas {
@@ -218,7 +230,7 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 			return
 		}
 		if wanted > grant.Replicas && result.Purchase != nil {
-			d.coming = append(d.coming, item)
+			gr.coming = append(gr.coming, item)
 		}
 		grant.Replicas++
 		if n == maxPossibleReplicas-1 && result.AwaitsAutoscaler() { // No limit is in sight, so the user's value can stay as it is.
@@ -229,6 +241,21 @@ func (d *decision) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup,
 
 // tryPossibleReplica finds capacity for a replica that Ray's autoscaler has not created. A replica that the Ray program
 // wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
-func (d *decision) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
-	return d.take(item, func(w way) bool { return simple(w) && (isWanted || !w.stopsWork()) })
+func (gr *grants) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
+	return gr.chooser.take(item, func(w way) bool { return simple(w) && (isWanted || !w.stopsWork()) })
+}
+
+// withoutIdleWorkers lowers a worker group's grant to its minimum if the queue's policy reclaims idle GPUs even when nobody is waiting for
+// them. The grant may be nil. Groups that Ray's autoscaler manages are left alone, because it removes idle workers by itself.
+func (gr *grants) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *scaling.Grant) *scaling.Grant {
+	policy := gr.idlePolicyOf(g)
+	if policy.Action != snapshot.ReclaimAlways || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
+		!slices.Contains(gr.reclaimable, g) {
+		return grant
+	}
+	if grant == nil {
+		grant = &scaling.Grant{Gang: g.ID, Group: grp.Name}
+	}
+	grant.Replicas, grant.Reason = scaling.IdleReplicas(g.Gang, grp), explain.IdleTooLong(g.Gang, policy)
+	return grant
 }

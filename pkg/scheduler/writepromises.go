@@ -12,21 +12,21 @@ import (
 )
 
 // writePromises records the node of each pod that has one and is not bound.
-func (d *decision) writePromises(tried []*facts.Outcome) {
+func (wr *writer) writePromises(tried []*facts.Outcome) {
 	for _, o := range tried {
 		if !o.Result.Holds && o.Units == 0 {
 			continue
 		}
-		if promise := (snapshot.Promise{Gang: o.ID, Places: d.unboundPlaces(o), KeepsTurn: d.keepsTurn(o)}); len(promise.Places) > 0 {
-			d.plan.Promises = append(d.plan.Promises, promise)
+		if promise := (snapshot.Promise{Gang: o.ID, Places: wr.unboundPlaces(o), KeepsTurn: wr.keepsTurn(o)}); len(promise.Places) > 0 {
+			wr.plan.Promises = append(wr.plan.Promises, promise)
 		}
 	}
-	d.nominate()
+	wr.nominate()
 }
 
 // unboundPlaces returns the places of a gang in the order in which the next decision gives them to its pods.
-func (d *decision) unboundPlaces(o *facts.Outcome) (places []snapshot.Place) {
-	placed := d.nodes.PlacedSince(0, o.ID)
+func (wr *writer) unboundPlaces(o *facts.Outcome) (places []snapshot.Place) {
+	placed := wr.nodes.PlacedSince(0, o.ID)
 	if len(placed) == len(o.Bind) {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (d *decision) unboundPlaces(o *facts.Outcome) (places []snapshot.Place) {
 // A reservation goes on while the pods that it has waited for terminate. A gang that waits for other gangs' booting nodes gets a claim after
 // claimAfter, so that it is not overtaken forever. If they are spare nodes, it gets the claim at once. Without them it would have bought
 // its own, and nobody could have taken those away from it.
-func (d *decision) keepsTurn(o *facts.Outcome) bool {
+func (wr *writer) keepsTurn(o *facts.Outcome) bool {
 	r := &o.Result
 	hasOtherClaim := r.AwaitsAutoscaler() || r.Purchase != nil || r.Progress != nil
 	switch {
@@ -65,8 +65,8 @@ func (d *decision) keepsTurn(o *facts.Outcome) bool {
 	case r.Reason != plan.WaitingForNodes:
 		return o.HasReservation
 	}
-	patience := min(claimAfter, cmp.Or(d.preemptionDelay(o.Info), claimAfter))
-	return o.HasReservation || slices.ContainsFunc(r.Placed, d.isOnSpareNode) || d.hasPassed(o.WaitingSince().Add(patience))
+	patience := min(claimAfter, cmp.Or(wr.rules.preemptionDelay(o.Info), claimAfter))
+	return o.HasReservation || slices.ContainsFunc(r.Placed, wr.isOnSpareNode) || wr.hasPassed(o.WaitingSince().Add(patience))
 }
 
 // claimAfter is how long other gangs may overtake a gang that is waiting for nodes which were not bought for it. It is longer than most
@@ -74,24 +74,24 @@ func (d *decision) keepsTurn(o *facts.Outcome) bool {
 const claimAfter = 5 * time.Minute
 
 // isOnSpareNode reports whether a pod is placed on a node that is being bought as spare capacity, and not for a particular gang.
-func (d *decision) isOnSpareNode(c snapshot.PlannedChange) bool {
-	return slices.ContainsFunc(d.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
+func (wr *writer) isOnSpareNode(c snapshot.PlannedChange) bool {
+	return slices.ContainsFunc(wr.snapshot.CapacityRequests, func(b *snapshot.CapacityRequest) bool {
 		return b.Warm && isOfRequest(c.Node, b)
 	})
 }
 
 // nominate tells other schedulers and autoscalers where the pods will run that wait for others to terminate.
-func (d *decision) nominate() {
-	for _, promise := range d.made {
+func (wr *writer) nominate() {
+	for _, promise := range wr.promises.made {
 		hadTurn := len(promise.item.Pods) > 0
 		for _, p := range promise.pods {
 			if promise.upTo != placement.Terminating || !hadTurn || !p.Exists() {
 				continue
 			}
-			if d.plan.Nominations == nil {
-				d.plan.Nominations = map[string]string{}
+			if wr.plan.Nominations == nil {
+				wr.plan.Nominations = map[string]string{}
 			}
-			d.plan.Nominations[p.UID] = d.nodes.NodeOf(p).Name
+			wr.plan.Nominations[p.UID] = wr.nodes.NodeOf(p).Name
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 
 // evict places an item's pods with the help of victims. If the pods also need new nodes, the victims keep working while these boot, and
 // lose nothing if the cloud refuses them. Their capacity is held all the same, so that the next gang does not count on it.
-func (d *decision) evict(item *queue.Item, w way) facts.Result {
-	g, checkpoint, changes, before := item.Gang, d.journal.Checkpoint(), len(d.nodes.Changes), d.victims.Evicted
+func (fi *finder) evict(item *queue.Item, w way) facts.Result {
+	g, checkpoint, changes, before := item.Gang, fi.journal.Checkpoint(), len(fi.nodes.Changes), fi.victims.Evicted
 	buys, relocates := w.upTo == placement.Purchased, w.victims == preempt.Movable
 	var victims []*preempt.Victim
 	var protected *preempt.Protection
@@ -25,16 +25,16 @@ func (d *decision) evict(item *queue.Item, w way) facts.Result {
 	if !buys {
 		p := preemptorOf(item, placement.Search{UpTo: w.upTo})
 		p.Victims = w.victims
-		victims, protected, err = d.preemption.Evict(p)
-	} else if !d.hasUnusedNodeFor(item) {
-		victims, err = d.victimsBeside(d.purchaseOf(g), item, w.victims)
+		victims, protected, err = fi.preemption.Evict(p)
+	} else if !fi.hasUnusedNodeFor(item) {
+		victims, err = fi.victimsBeside(fi.purchaseOf(g), item, w.victims)
 	}
 	switch {
 	case err != nil:
 		return failure(err)
 	case victims == nil && buys && w.stopsWork():
-		d.journal.Rollback(checkpoint)
-		return d.awaitCloudToEvict(item)
+		fi.journal.Rollback(checkpoint)
+		return fi.awaitCloudToEvict(item)
 	case victims == nil && w.upTo == placement.Terminating && !relocates:
 		return facts.Result{Protected: protected}
 	case victims == nil:
@@ -42,60 +42,60 @@ func (d *decision) evict(item *queue.Item, w way) facts.Result {
 	}
 	found, placed := facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Relocated: relocates}, item
 	if w.upTo >= placement.Booting {
-		found, placed = d.awaitNewNodes(item, w, changes), nil
+		found, placed = fi.awaitNewNodes(item, w, changes), nil
 		if found.Holds && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return !v.Gang.IsAbandoned() }) {
-			return d.evictLater(found, victims)
+			return fi.evictLater(found, victims)
 		}
 	}
-	if !found.Holds || d.evictsTooMany(before) {
+	if !found.Holds || fi.evictsTooMany(before) {
 		return facts.Result{}
 	}
-	d.recordEvictions(g, placed, victims, relocates)
+	fi.recordEvictions(g, placed, victims, relocates)
 	found.Victims = victims
 	return found
 }
 
 // awaitNewNodes returns the result for an item that was placed beside victims after the given number of changes. It holds nothing if the
 // item needs no new node, because that is another way.
-func (d *decision) awaitNewNodes(item *queue.Item, w way, changes int) facts.Result {
+func (fi *finder) awaitNewNodes(item *queue.Item, w way, changes int) facts.Result {
 	switch {
-	case !d.needsNewNodes(item):
+	case !fi.needsNewNodes(item):
 		return facts.Result{}
 	case w.upTo == placement.Purchased:
-		return d.awaitPurchase(item)
+		return fi.awaitPurchase(item)
 	}
-	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, ETA: d.readyAt(d.nodes.Changes[changes:])}
+	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, ETA: fi.readyAt(fi.nodes.Changes[changes:])}
 }
 
 // awaitCloudToEvict finds out whether the cloud is the only obstacle for pods that need both new nodes and victims. The status should then
 // say so, and the gang has to be tried again when the back-off ends.
-func (d *decision) awaitCloudToEvict(item *queue.Item) facts.Result {
-	trial := d.trialPurchase(item.Gang)
+func (fi *finder) awaitCloudToEvict(item *queue.Item) facts.Result {
+	trial := fi.trialPurchase(item.Gang)
 	if !trial.IgnoreBackoffs() {
 		return facts.Result{}
 	}
-	victims, _ := d.victimsBeside(trial, item, preempt.Permitted)
+	victims, _ := fi.victimsBeside(trial, item, preempt.Permitted)
 	orders, _ := trial.Orders()
 	k := slices.IndexFunc(orders, func(o scaling.Order) bool { return o.Backoff.Active() })
 	if k < 0 || victims == nil {
 		return facts.Result{}
 	}
-	return d.awaitCloud(&scaling.Unavailable{Pod: item.Pods[slices.IndexFunc(item.Pods, d.isOnNewNode)], Offer: &orders[k].Offer})
+	return fi.awaitCloud(&scaling.Unavailable{Pod: item.Pods[slices.IndexFunc(item.Pods, fi.isOnNewNode)], Offer: &orders[k].Offer})
 }
 
 // victimsBeside places an item's pods on both new nodes and the capacity of victims, and returns the victims. It returns nil unless the
 // pods need both. The caller must then roll back.
-func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item, kind preempt.Kind) (victims []*preempt.Victim, err error) {
-	if len(d.nodes.Upcoming) == 0 && !p.CanBuyAny() {
+func (fi *finder) victimsBeside(p *scaling.Purchase, item *queue.Item, kind preempt.Kind) (victims []*preempt.Victim, err error) {
+	if len(fi.nodes.Upcoming) == 0 && !p.CanBuyAny() {
 		return nil, nil
 	}
-	checkpoint := d.journal.Checkpoint()
+	checkpoint := fi.journal.Checkpoint()
 	search := func() {
-		d.journal.Rollback(checkpoint)
+		fi.journal.Rollback(checkpoint)
 		err = p.AddWith(item.Pods, func(s placement.Search) (ok bool, err error) {
 			preemptor := preemptorOf(item, s)
 			preemptor.Victims = kind
-			victims, _, err = d.preemption.Evict(preemptor)
+			victims, _, err = fi.preemption.Evict(preemptor)
 			return victims != nil, err
 		})
 	}
@@ -103,9 +103,9 @@ func (d *decision) victimsBeside(p *scaling.Purchase, item *queue.Item, kind pre
 	// The new nodes raise the fair share of other queues too. If that took away the right to the victims, the nodes would be bought in
 	// vain, terminated, and bought again.
 	if slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return v.Gang.Queue != item.Gang.Queue }) {
-		d.queues.WithMore(d.nodes.Purchased(), search)
+		fi.queues.WithMore(fi.nodes.Purchased(), search)
 	}
-	if err != nil || !d.needsNewNodes(item) {
+	if err != nil || !fi.needsNewNodes(item) {
 		return nil, err
 	}
 	return victims, nil
@@ -118,36 +118,36 @@ func preemptorOf(item *queue.Item, search placement.Search) preempt.Preemptor {
 }
 
 // evictLater takes back the evictions for an item that has to wait for nodes. A later decision finds the victims again.
-func (d *decision) evictLater(result facts.Result, victims []*preempt.Victim) facts.Result {
+func (fi *finder) evictLater(result facts.Result, victims []*preempt.Victim) facts.Result {
 	for _, v := range victims {
-		d.preemption.Spare(v)
+		fi.preemption.Spare(v)
 	}
 	result.LaterVictims = victims
 	return result
 }
 
 // needsNewNodes reports whether some pods of an item have been placed on nodes that are not usable yet.
-func (d *decision) needsNewNodes(item *queue.Item) bool {
-	return slices.ContainsFunc(item.Pods, d.isOnNewNode)
+func (fi *finder) needsNewNodes(item *queue.Item) bool {
+	return slices.ContainsFunc(item.Pods, fi.isOnNewNode)
 }
 
-func (d *decision) isOnNewNode(p *snapshot.Pod) bool {
-	n := d.nodes.NodeOf(p)
+func (fi *finder) isOnNewNode(p *snapshot.Pod) bool {
+	n := fi.nodes.NodeOf(p)
 	return n != nil && n.Availability >= placement.Booting
 }
 
 // evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before
 // the current preemptor. The first preemptor is exempt from the limit, because a large gang could never start otherwise.
-func (d *decision) evictsTooMany(before int) bool {
-	most := d.snapshot.Limits.MaxEvictions
-	return most > 0 && before > 0 && d.victims.Evicted > most
+func (fi *finder) evictsTooMany(before int) bool {
+	most := fi.snapshot.Limits.MaxEvictions
+	return most > 0 && before > 0 && fi.victims.Evicted > most
 }
 
 // recordEvictions records the victims that are evicted for a gang. placed is the item that takes their place. It is nil if the item also
 // depends on other capacity, such as new nodes, and improve then leaves these evictions alone.
-func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
-	before := len(d.evictions)
-	d.journal.Record(func() { d.evictions = d.evictions[:before] })
+func (fi *finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
+	before := len(fi.evictions)
+	fi.journal.Record(func() { fi.evictions = fi.evictions[:before] })
 	forPreemptor := explain.ForPreemptor(g, relocated)
 	for _, v := range victims {
 		reason := forPreemptor
@@ -157,29 +157,29 @@ func (d *decision) recordEvictions(g *gang.Info, placed *queue.Item, victims []*
 		case v.IsUnused():
 			reason = explain.AfterFinishing(g)
 		}
-		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
+		fi.evictions = append(fi.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
 	}
 }
 
 // evictOwnElastic places the missing pods of a gang's minimum on the capacity of its own elastic pods.
-func (d *decision) evictOwnElastic(item *queue.Item) facts.Result {
-	before := d.victims.Evicted
-	victims := d.preemption.EvictElastic(item.Gang)
-	if len(victims) == 0 || d.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+func (fi *finder) evictOwnElastic(item *queue.Item) facts.Result {
+	before := fi.victims.Evicted
+	victims := fi.preemption.EvictElastic(item.Gang)
+	if len(victims) == 0 || fi.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
 		return facts.Result{}
 	}
-	found := d.place(item, placement.Search{UpTo: placement.Terminating})
+	found := fi.place(item, placement.Search{UpTo: placement.Terminating})
 	if !found.Holds {
 		return found
 	}
-	victims, err := d.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
-	if err != nil || len(victims) == 0 || d.evictsTooMany(before) {
+	victims, err := fi.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
+	if err != nil || len(victims) == 0 || fi.evictsTooMany(before) {
 		return facts.Result{} // The next decision tries again.
 	}
-	evictions := len(d.evictions)
-	d.journal.Record(func() { d.evictions = d.evictions[:evictions] })
+	evictions := len(fi.evictions)
+	fi.journal.Record(func() { fi.evictions = fi.evictions[:evictions] })
 	for _, v := range victims {
-		d.evictions = append(d.evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
+		fi.evictions = append(fi.evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
 	}
 	found.Victims = victims
 	return found

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -17,16 +16,16 @@ import (
 //
 // It makes room for only the first gang that would be helped by terminating nodes. The next gang gets its turn once that gang has bought
 // its nodes.
-func (d *decision) makeRoom() scaling.Room {
-	helped, room := d.roomForFirst()
-	if d.buysSpareCapacity() {
-		for _, r := range d.unavailable(func(u *scaling.Unavailable) bool { return u.Offer != nil }) {
+func (fl *fleet) makeRoom() scaling.Room {
+	helped, room := fl.roomForFirst()
+	if fl.buysSpareCapacity() {
+		for _, r := range fl.unavailable(func(u *scaling.Unavailable) bool { return u.Offer != nil }) {
 			if r != helped {
-				d.keepRoomFor(r.Item)
+				fl.keepRoomFor(r.Item)
 			}
 		}
-		for _, item := range d.coming {
-			d.keepRoomFor(item)
+		for _, item := range fl.grants.coming {
+			fl.keepRoomFor(item)
 		}
 	}
 	return room
@@ -34,25 +33,25 @@ func (d *decision) makeRoom() scaling.Room {
 
 // keepRoomFor keeps room within the scaling limits for an item whose nodes cannot be bought just yet, and for the gangs that were skipped
 // because they are equal to it.
-func (d *decision) keepRoomFor(first *queue.Item) {
-	for _, item := range append([]*queue.Item{first}, d.skippedFor(first.Gang)...) {
-		if own, _ := d.divide(item); d.isTruncated() || !d.trialPurchase(item.Gang).KeepRoom(own.Pods) {
+func (fl *fleet) keepRoomFor(first *queue.Item) {
+	for _, item := range append([]*queue.Item{first}, fl.turns.skippedFor(first.Gang)...) {
+		if own, _ := fl.divide(item); fl.isTruncated() || !fl.trialPurchase(item.Gang).KeepRoom(own.Pods) {
 			return
 		}
 	}
 }
 
 // unavailable returns the results for the items that are waiting because no nodes can be bought for them, for a chosen reason.
-func (d *decision) unavailable(chosen func(*scaling.Unavailable) bool) []*facts.Result {
-	return d.waitingResults(func(r *facts.Result) bool { return r.Unavailable != nil && chosen(r.Unavailable) })
+func (fl *fleet) unavailable(chosen func(*scaling.Unavailable) bool) []*facts.Result {
+	return fl.waitingResults(func(r *facts.Result) bool { return r.Unavailable != nil && chosen(r.Unavailable) })
 }
 
 // waitingResults returns the chosen results for items that have found no capacity. Minimums come before elastic units, and both are sorted
 // by priority and then by waiting time.
-func (d *decision) waitingResults(chosen func(*facts.Result) bool) []*facts.Result {
+func (fl *fleet) waitingResults(chosen func(*facts.Result) bool) []*facts.Result {
 	var minimums, units []*facts.Result
 	lacksNodes := func(r *facts.Result) bool { return r.Item != nil && !r.Holds && r.MaxGPUs == 0 && chosen(r) }
-	for _, o := range d.outcomes {
+	for _, o := range fl.outcomes {
 		if lacksNodes(&o.Result) {
 			minimums = append(minimums, &o.Result)
 		}
@@ -78,33 +77,33 @@ func (d *decision) waitingResults(chosen func(*facts.Result) bool) []*facts.Resu
 
 // roomForFirst finds the first waiting item that could buy nodes if empty nodes were terminated. It returns the item's result and the room
 // that the item needs.
-func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
-	limited := d.waitingResults(func(r *facts.Result) bool {
+func (fl *fleet) roomForFirst() (*facts.Result, scaling.Room) {
+	limited := fl.waitingResults(func(r *facts.Result) bool {
 		if r.Unavailable != nil {
 			return r.Unavailable.WaitsForRoom()
 		}
 		// A gang that could evict for its queue's limit may need new nodes as well.
-		return r.Reason == plan.WaitingForQuota && r.Item.Unit == nil && d.mayStopWork(r.Item)
+		return r.Reason == plan.WaitingForQuota && r.Item.Unit == nil && fl.rules.mayStopWork(r.Item)
 	})
 	if len(limited) == 0 {
 		return nil, scaling.Room{}
 	}
-	used := d.usedNodes()
-	empty := d.market.EmptyNodes(func(name string) bool { return used[name] })
+	used := fl.usedNodes()
+	empty := fl.market.EmptyNodes(func(name string) bool { return used[name] })
 	if len(empty) == 0 {
 		return nil, scaling.Room{}
 	}
 	// Try out which nodes the buffers and warm minimums would keep, so that these nodes are terminated last.
-	checkpoint := d.journal.Checkpoint()
-	kept := d.keepSpareCapacity().kept
-	d.journal.Rollback(checkpoint)
+	checkpoint := fl.journal.Checkpoint()
+	kept := fl.keepSpareCapacity().kept
+	fl.journal.Rollback(checkpoint)
 	scaling.SortByUse(empty, func(name string) bool { return kept[name] })
 
 	for _, r := range limited {
-		if d.isTruncated() {
+		if fl.isTruncated() {
 			break
 		}
-		if room, ok := d.roomFor(r, empty); ok {
+		if room, ok := fl.roomFor(r, empty); ok {
 			return r, room
 		}
 	}
@@ -112,42 +111,34 @@ func (d *decision) roomForFirst() (*facts.Result, scaling.Room) {
 }
 
 // roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or for those that get no victim.
-func (d *decision) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
+func (fl *fleet) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
 	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
-	if r.Unavailable != nil && d.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
-		own, _ := d.divide(r.Item)
-		if room, ok = d.trialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); ok {
+	if r.Unavailable != nil && fl.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
+		own, _ := fl.divide(r.Item)
+		if room, ok = fl.trialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); ok {
 			return room, true
 		}
 	}
-	if !d.mayStopWork(r.Item) {
+	if !fl.rules.mayStopWork(r.Item) {
 		return room, false
 	}
-	checkpoint, p := d.journal.Checkpoint(), d.trialPurchase(r.Item.Gang)
+	checkpoint, p := fl.journal.Checkpoint(), fl.trialPurchase(r.Item.Gang)
 	room, _ = p.MakeRoomWith(empty, func() bool {
-		victims, _ := d.victimsBeside(p, r.Item, preempt.Permitted) // The item's own turn has already reported any error.
+		victims, _ := fl.finder.victimsBeside(p, r.Item, preempt.Permitted) // The item's own turn has already reported any error.
 		return victims != nil
 	})
 	if len(room.Freed) == 0 { // The limits are not what keeps the item waiting.
-		d.journal.Rollback(checkpoint)
+		fl.journal.Rollback(checkpoint)
 	}
 	return room, len(room.Freed) > 0
 }
 
-// trialPurchase returns an empty purchase for a gang. The purchase is only tried out, and never made.
-func (d *decision) trialPurchase(g *gang.Info) *scaling.Purchase {
-	d.current = g.Gang
-	p := d.newPurchase(g)
-	p.Hypothetical = true
-	return p
-}
-
 // buysSpareCapacity reports whether there is a CapacityBuffer, or a queue with a warm minimum.
-func (d *decision) buysSpareCapacity() bool {
-	for _, limits := range d.snapshot.PurchaseLimits {
+func (fl *fleet) buysSpareCapacity() bool {
+	for _, limits := range fl.snapshot.PurchaseLimits {
 		if limits.MinGPUs > 0 {
 			return true
 		}
 	}
-	return len(d.snapshot.Buffers) > 0
+	return len(fl.snapshot.Buffers) > 0
 }
