@@ -6,6 +6,7 @@ import (
 	g "maragu.dev/gomponents"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
 )
 
@@ -37,7 +38,9 @@ func (v spendingView) namespaces() element {
 			column[row]{"Namespace", "name", func(r row) g.Node { return choose(r.Namespace == "", quiet("no namespace"), g.Text(r.Namespace)) }},
 			column[row]{"", "gauge wide", func(r row) g.Node { return bar{scale: scale, solid: int64(r.Usage.Total().Cost)}.picture(place{}) }},
 			textColumn("GPU-hours", "num", func(r row) string { return overview.Thousands(r.Usage.Total().GPUHours()) }),
-			textColumn("Idle GPU-hours", "num wide", func(r row) string { return overview.Thousands(r.Usage.Parts[ledger.Idle].GPUHours()) }),
+			textColumn("Idle GPU-hours", "num wide", func(r row) string {
+				return choose(usage.AmountsOf(r.Usage).IsIdleUnknown(), usage.Unknown, overview.Thousands(r.Usage.Parts[ledger.Idle].GPUHours()))
+			}),
 			column[row]{"Spent", "num", func(r row) g.Node { return spent(r.Usage) }},
-			textColumn("Wasted", "num", func(r row) string { return percentOf(r.Usage.Wasted(), r.Usage.Total()) })))
+			textColumn("Wasted", "num", func(r row) string { return wastedPercent(r.Usage) })))
 }

@@ -94,6 +94,10 @@ func percentOf(part, whole ledger.Amount) string {
 	return fmt.Sprintf("%.0f%%", 100*float64(part.Cost)/float64(max(1, whole.Cost)))
 }
 
+func wastedPercent(u ledger.Usage) string {
+	return choose(usage.AmountsOf(u).IsCostUnknown(), usage.Unknown, percentOf(u.Wasted(), u.Total()))
+}
+
 func exceedsBudget(s usage.Spending) bool { return s.Budget != nil && s.Forecast > *s.Budget }
 
 func forecastOf(s usage.Spending) g.Node {
@@ -198,9 +202,7 @@ func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) el
 		{"Budget", "num", func(t team) g.Node { return budgetOf(t.Spending) }},
 	}
 	if isDetailed {
-		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string {
-			return choose(usage.AmountsOf(t.Usage).IsCostUnknown(), usage.Unknown, percentOf(t.Wasted(), t.Total()))
-		}))
+		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string { return wastedPercent(t.Usage) }))
 	}
 	if isDetailed && v.Total.Marks[ledger.Sampled] > 0 {
 		columns = append(columns, textColumn("Utilization", "num wide", func(t team) string { return usage.AmountsOf(t.Usage).Utilization.String() }))
@@ -254,7 +256,9 @@ func (v spendingView) wasters() element {
 		table("", v.Wasters,
 			column[row]{"Workload", "name", name},
 			column[row]{"Main cause", "", func(r row) g.Node { return quiet(categoryTexts[mainWaste(r.Usage)]) }},
-			column[row]{"Wasted", "num", func(r row) g.Node { return g.Text(overview.Sum(r.Usage.Wasted().Cost)) }},
+			column[row]{"Wasted", "num", func(r row) g.Node {
+				return g.Text(choose(usage.AmountsOf(r.Usage).IsCostUnknown(), usage.Unknown, overview.Sum(r.Usage.Wasted().Cost)))
+			}},
 			column[row]{"Spent", "num wide", func(r row) g.Node { return spent(r.Usage) }}))
 }
 
