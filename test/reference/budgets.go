@@ -89,9 +89,8 @@ func (c *cluster) asBuyer(g *gang) *gang {
 	return g
 }
 
-// checkBudgets reports a violation if a plan buys nodes or starts work that a budget does not allow. isUnderWay reports whether an earlier
-// plan has bought nodes or evicted other pods for a gang.
-func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
+// checkBudgets reports a violation if a plan buys nodes or starts work that a budget does not allow.
+func (d *decision) checkBudgets() {
 	for _, step := range d.plan.Steps {
 		if request, buys := step.(plan.CreateCapacityRequest); buys && d.isSpent(request.Queue) && !d.mayReplace(d.gang(request.Gang)) {
 			d.violated(WithinBudget, "nodes are bought although the budget is spent", "%s", request)
@@ -104,7 +103,7 @@ func (d *decision) checkBudgets(isUnderWay func(*gang) bool) {
 		case len(pods) == 0 || !hasBudget || d.wasMoved(g) || d.mayReplace(g):
 		case g.preemptible && left <= 0 && (len(g.running()) == 0 || len(g.missing()) == 0):
 			d.violated(WithinBudget, "preemptible work starts although the budget is spent", "%s: %s", g, pods)
-		case len(g.running()) == 0 && !isUnderWay(g) && costOf(pods, g.runtime) > max(0, left)+0.01:
+		case len(g.running()) == 0 && !d.history.prepared[g.key()] && costOf(pods, g.runtime) > max(0, left)+0.01:
 			d.violated(WithinBudget, "a job starts that cannot finish within the budget",
 				"%s costs $%.2f, and $%.2f is left", g, costOf(pods, g.runtime), left)
 		}
@@ -141,16 +140,13 @@ func costOf(pods placement, d time.Duration) (dollars float64) {
 }
 
 // notePreparations remembers the gangs for which a plan buys nodes or evicts other pods.
-func (j *Judge) notePreparations(d *decision) {
-	if j.prepared == nil {
-		j.prepared = map[string]bool{}
-	}
+func (d *decision) notePreparations() {
 	for _, e := range d.evictions {
-		j.prepared[e.beneficiary.String()] = true
+		d.history.prepared[e.beneficiary.key()] = true
 	}
 	for _, step := range d.plan.Steps {
 		if request, buys := step.(plan.CreateCapacityRequest); buys && d.gang(request.Gang) != nil {
-			j.prepared[d.gang(request.Gang).String()] = true
+			d.history.prepared[d.gang(request.Gang).key()] = true
 		}
 	}
 }

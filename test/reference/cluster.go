@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
@@ -54,6 +55,8 @@ type pod struct {
 	// sharesGPU is true if needs.gpu is a fraction of one GPU. If the pod is running, sharedGPU names that GPU.
 	sharesGPU bool
 	sharedGPU string
+	// gpuMemory has the bytes that the pod asks for instead of a fraction, or 0.
+	gpuMemory int64
 	// lostHolder is true if the holder of that GPU is terminating or gone, so that no other pod may join it.
 	lostHolder bool
 	// claimsGPUs is true if the pod gets its GPUs through a ResourceClaim.
@@ -95,20 +98,26 @@ func (n *node) isBilled() bool {
 
 // cluster is the state of a world at one time. Terminating pods count as gone.
 type cluster struct {
-	world   *simulate.World
-	objects []store.Object
-	filters *filters
-	classes map[string]int // See Judge.
+	world     *simulate.World
+	objects   []store.Object
+	filters   *filters
+	classes   map[string]int // See Judge.
+	history   *history
+	bootTimes map[string]time.Duration
 	// violated receives what the checks find.
 	violated   func(p Property, rule, format string, args ...any)
 	activityOf func(name string) Activity
 	// isHopeful assumes what capmgr may assume when it evicts: that warm nodes give way, that a reservation has room, and that a node group
 	// launches nodes unless capmgr has seen it refuse.
 	isHopeful bool
+	// keepsAllNodes assumes that no node is terminated to make room within a limit.
+	keepsAllNodes bool
 
 	nodes   []*node
 	running []*pod
 	gangs   []*gang
+	// finished has the running pods of preemptible workloads that have ended. They belong to no gang, and give way to all.
+	finished []*pod
 	// terminating is what is still used by pods that are terminating, or whose workloads have been deleted.
 	terminating amount
 	// terminatingPods has the terminating pods that are on a node. They are not among the running ones.
@@ -125,15 +134,17 @@ func (j *Judge) read() (*cluster, error) {
 		return nil, err
 	}
 	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violated: j.violated, activityOf: j.ActivityOf}
-	c.classes = j.classes
+	c.classes, c.history, c.bootTimes = j.classes, j.past(), j.BootTimes
 	c.readNodes()
 	if err := c.readGangs(j.Manifests); err != nil {
 		return nil, err
 	}
 	c.readPods()
+	c.finished = only(c.running, c.isLeftOver)
 	for _, g := range c.gangs {
 		c.setPriority(g)
 		for _, r := range g.roles {
+			r.adjustSize()
 			c.addAbsentPods(r)
 		}
 	}
@@ -221,6 +232,9 @@ func (c *cluster) groups() (groups []*simulate.Group) {
 
 // zonesOnOffer returns the zones in which the cloud launches nodes of a group now.
 func (c *cluster) zonesOnOffer(g *simulate.Group) []string {
+	if !c.isHopeful && c.bootTimes[g.Name] > c.world.Decided().NodeGroup(g.Name).ProvisionTimeout {
+		return nil
+	}
 	zones := slices.Clone(g.Zones)
 	if len(zones) == 0 {
 		zones = []string{g.Zone}
@@ -241,11 +255,11 @@ func (c *cluster) node(name string) *node {
 
 func (c *cluster) readPods() {
 	for _, object := range c.world.Pods() {
-		ended := object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed
+		c.countSuccess(object)
 		// The search counts a shared GPU through the pods that use it, so the holder pod is skipped. Once these pods are gone, the holder
 		// is about to be deleted, and counts as terminating.
 		isHolder := object.Namespace == c.world.Config.LeaderElection.Namespace
-		if ended || isHolder && c.isShared(object.Labels[v1alpha1.GPUGroupLabel]) {
+		if hasEnded(object) || (isHolder && c.isShared(object.Labels[v1alpha1.GPUGroupLabel])) {
 			continue
 		}
 		p := c.newPod(object)
@@ -280,6 +294,19 @@ func (c *cluster) readPods() {
 	}
 }
 
+func hasEnded(p *corev1.Pod) bool {
+	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
+}
+
+func (c *cluster) countSuccess(p *corev1.Pod) {
+	if p.Status.Phase != corev1.PodSucceeded {
+		return
+	}
+	if r := c.roleOf(p); r != nil {
+		r.succeeded++
+	}
+}
+
 func isOfOtherScheduler(p *pod) bool {
 	return p.object.Spec.SchedulerName == corev1.DefaultSchedulerName
 }
@@ -311,6 +338,12 @@ func (c *cluster) newPod(object *corev1.Pod) *pod {
 	p.needs = amountOf(resourcehelper.PodRequests(p.object, resourcehelper.PodResourcesOptions{UseStatusResources: true}))
 	if part, err := strconv.ParseFloat(object.Annotations["gpu-fraction"], 64); err == nil {
 		p.needs.gpu, p.sharesGPU = int64(part*wholeGPU+0.5), true
+	}
+	if mebibytes := number(object.Annotations["gpu-memory"], 0); mebibytes > 0 {
+		p.gpuMemory, p.sharesGPU = int64(mebibytes)<<20, true
+		p.needs.gpu = partOfGPU(p.gpuMemory, c.gpuSizeFor(p))
+	}
+	if p.sharesGPU {
 		p.object.Spec.Tolerations = append(p.object.Spec.Tolerations, // The webhook adds this toleration.
 			corev1.Toleration{Key: v1alpha1.GPUResource, Operator: corev1.TolerationOpExists})
 	}
@@ -360,6 +393,10 @@ func (c *cluster) isIn(p *pod, q *queuev2.Queue) bool {
 
 func without[T comparable](all, removed []T) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return slices.Contains(removed, v) })
+}
+
+func only[T any](all []T, keeps func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keeps(v) })
 }
 
 func sum(pods []*pod) (needs amount) {

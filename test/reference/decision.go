@@ -36,14 +36,18 @@ type eviction struct {
 	relocates   bool
 	// isShared is true if the step does not say which of the pods leave for which of its beneficiaries.
 	isShared bool
+	// isResize is true if the step does not say whether the pods are only moved.
+	isResize bool
 }
+
+func (e eviction) String() string { return fmt.Sprintf("%s for %s", podNames(e.pods), e.beneficiary) }
 
 func newDecision(c *cluster, p *plan.Plan) *decision {
 	d := &decision{cluster: c, plan: p, leftovers: map[*gang][]*pod{}}
 	for _, step := range p.Steps {
 		switch s := step.(type) {
 		case plan.Evict:
-			d.addEviction(s.Gang, s.Pods, s.Relocates, s.Beneficiary)
+			d.addEviction(s.Gang, s.Pods, eviction{relocates: s.Relocates}, s.Beneficiary)
 			if g := c.gang(s.Gang); g != nil && s.Whole && s.Relocates && len(g.missing()) > 0 {
 				d.restarting = append(d.restarting, g)
 			}
@@ -52,7 +56,7 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 			for _, w := range s.RemovedWorkers {
 				pods = append(pods, w.PodRef)
 			}
-			d.addEviction(s.Gang, pods, false, s.Beneficiaries...)
+			d.addEviction(s.Gang, pods, eviction{isResize: true}, s.Beneficiaries...)
 		case plan.Suspend: // An idle gang is only suspended, and has no Evict step.
 			if g, beneficiary := c.gang(s.Gang), c.gang(s.Beneficiary); s.Mode == snapshot.SuspendedIdle && g != nil && beneficiary != nil {
 				d.leaving = append(d.leaving, g.running()...)
@@ -70,14 +74,15 @@ func newDecision(c *cluster, p *plan.Plan) *decision {
 	return d
 }
 
-func (d *decision) addEviction(of snapshot.ObjectRef, refs []plan.PodRef, relocates bool, beneficiaries ...snapshot.ObjectRef) {
+func (d *decision) addEviction(of snapshot.ObjectRef, refs []plan.PodRef, e eviction, beneficiaries ...snapshot.ObjectRef) {
 	pods := slices.DeleteFunc(slices.Clone(d.running), func(p *pod) bool {
 		return !slices.ContainsFunc(refs, func(ref plan.PodRef) bool { return ref.UID == string(p.object.UID) })
 	})
 	d.leaving = append(d.leaving, pods...)
 	for _, b := range beneficiaries {
 		if g, beneficiary := d.gang(of), d.gang(b); len(pods) > 0 && g != nil && beneficiary != nil {
-			d.evictions = append(d.evictions, eviction{victim{g, pods}, beneficiary, relocates, len(beneficiaries) > 1})
+			e.victim, e.beneficiary, e.isShared = victim{g, pods}, beneficiary, len(beneficiaries) > 1
+			d.evictions = append(d.evictions, e)
 		} else if g == nil {
 			d.leftovers[beneficiary] = append(d.leftovers[beneficiary], pods...)
 		}
@@ -105,7 +110,10 @@ func (d *decision) isHolding(g *gang) bool {
 func (d *decision) everythingHeld() question {
 	q := question{staying: without(d.running, d.leaving), chosenGPUs: d.bound}
 	q.allows = func(p *pod, n *node) bool {
-		return n == d.nodeOf(p) || d.nodeOf(p) == nil && !n.booting && !d.awaitsBind(n, p.role.gang)
+		if bound := d.nodeOf(p); bound != nil {
+			return n == bound
+		}
+		return d.isOpenTo(p, n) && !d.awaitsBind(n, p.role.gang)
 	}
 	for _, g := range d.gangs {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
@@ -131,6 +139,14 @@ func (d *decision) checkNecessary(e eviction) {
 	if d.stopsAnyway(e) {
 		return
 	}
+	q := d.withoutEviction(e)
+	if p, ok := d.place(q); ok {
+		d.violated(d.blame(LeastHarm, e.beneficiary, q), "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
+	}
+}
+
+// withoutEviction is like everythingHeld, but the pods of one eviction stay.
+func (d *decision) withoutEviction(e eviction) question {
 	q := d.everythingHeld()
 	q.staying = append(q.staying, e.pods...)
 	if d.isPausing(e.gang) { // A partly bound gang could not stay without the place that is kept for its other pods.
@@ -145,9 +161,7 @@ func (d *decision) checkNecessary(e eviction) {
 			q.pods = append(q.pods, other.pods...)
 		}
 	}
-	if p, ok := d.place(q); ok {
-		d.violated(d.blame(LeastHarm, e.beneficiary, q), "a victim is superfluous", "%s could stay: %s", podNames(e.pods), p)
-	}
+	return q
 }
 
 // checkRestarts reports a violation if a gang is restarted although it could stay where it is, or although its missing pods could have the
@@ -309,6 +323,8 @@ func (d *decision) checkPurchases() {
 		if g == nil {
 			continue
 		}
+		d.checkPrice(g)
+		d.checkTurns(g)
 		q := d.everythingHeld()
 		for _, e := range d.evictions {
 			if e.relocates || len(e.pods) < len(e.gang.running()) { // A resize does not say whether the workers are only moved.
@@ -317,8 +333,7 @@ func (d *decision) checkPurchases() {
 		}
 		allows := q.allows
 		q.allows = func(p *pod, n *node) bool {
-			mayCostMore := g.runtime > 0 && p.needs.gpu > 0 && n.isBilled() // It would have to keep running until the gang ends.
-			return allows(p, n) && (p.role.gang != g || !mayCostMore && !d.isKeptForAnother(n, g))
+			return allows(p, n) && (p.role.gang != g || d.isAsGoodAsNew(n, p))
 		}
 		if p, ok := d.place(q); ok && len(g.wanted()) > 0 {
 			d.violated(d.blame(NoWaste, g, q), "nodes are bought although the gang fits", "%s: %s", g, p)
@@ -330,6 +345,13 @@ func (d *decision) checkPurchases() {
 			d.checkFitsWith(g, request)
 		}
 	}
+}
+
+// isAsGoodAsNew reports whether a pod has no reason to prefer a new node to an existing one.
+func (d *decision) isAsGoodAsNew(n *node, p *pod) bool {
+	g := p.role.gang
+	mayCostMore := g.runtime > 0 && p.needs.gpu > 0 && n.isBilled() // It would have to keep running until the gang ends.
+	return !mayCostMore && !d.isKeptForAnother(n, g) && !d.mayBeDenied(n, p)
 }
 
 // checkFitsWith reports a violation if a gang's minimum does not fit even in an empty cluster with the requested nodes added. The gang may
@@ -377,7 +399,7 @@ func (d *decision) fitsWith(g *gang, parts []plan.RequestedNodes) bool {
 // checkBinds reports a violation if an empty, billed node gets work although there is room on nodes that are paid for anyway.
 func (d *decision) checkBinds() {
 	for _, a := range d.bound {
-		if a.node == nil || a.pod.needs.gpu == 0 || !d.couldBeTerminated(a.node) {
+		if a.node == nil || a.pod.needs.gpu == 0 || !d.couldBeTerminated(a.node) || a.pod.role.gang.needsRoomToGrow() {
 			continue
 		}
 		q := d.everythingHeld()

@@ -7,13 +7,17 @@
 //
 // The files build on each other in this order:
 //
-//   - cluster.go reads nodes, pods and queues.
+//   - cluster.go reads nodes, pods and queues, and gpumemory.go converts GPU memory to parts of GPUs.
 //   - shapes.go and domains.go read workloads into the gangs of gangs.go.
 //   - search.go finds a placement for some pods, and filters.go runs kube-scheduler's filters for it.
 //   - limits.go and victims.go say what a gang may use, buy and evict.
 //   - budgets.go and idle.go have the rules and checks for monthly budgets and idle policies.
 //   - slips.go has those for changes to Queues and PriorityClasses.
-//   - judge.go and decision.go have the properties.
+//   - judge.go and decision.go have the properties, and history.go remembers earlier plans for them.
+//   - rights.go and harm.go check that evictions are permitted and take the right victims.
+//   - prices.go and emptynodes.go check what is bought and what stays billed.
+//   - order.go checks priorities and reservations.
+//   - waste.go tells violations from the waste that is only counted.
 //   - statuses.go checks the numbers in statuses, with the checks in podfacts.go, queuefacts.go and nodefacts.go.
 //   - shortcuts.go is the one check that runs the decision itself: once more, without its caches and classes.
 //

@@ -117,3 +117,19 @@ func (g *gang) addExclusiveDomain(annotations map[string]string, key string, rol
 		})
 	}
 }
+
+// needsRoomToGrow reports whether a gang may prefer a dearer domain, because its first pods tie its elastic pods to that domain.
+func (g *gang) needsRoomToGrow() bool {
+	return len(g.domains) > 0 && slices.ContainsFunc(g.roles, func(r *role) bool { return max(r.desired, r.maximum) > r.minimum })
+}
+
+// checkDomains reports a violation if a plan binds a pod outside the domain that its gang requires.
+func (d *decision) checkDomains() {
+	s := search{cluster: d.cluster, placed: placesOf(without(d.running, d.leaving))}
+	for _, a := range only(d.bound, func(a assignment) bool { return a.node != nil }) {
+		if !s.keepsDomains(a.pod, a.node) {
+			d.violated(Permitted, "a pod is bound outside its domain", "%s", placement{a})
+		}
+		s.placed = append(s.placed, a)
+	}
+}

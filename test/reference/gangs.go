@@ -28,6 +28,9 @@ type gang struct {
 	labels      map[string]string
 	// runtime is the runtime that the gang's owner has declared, or 0 if there is none.
 	runtime time.Duration
+	created time.Time
+	// keepsWork is true if a restart loses little, because the gang saves checkpoints or serves requests.
+	keepsWork bool
 	// cannotSuspend is true for a RayJob that KubeRay refuses to suspend, because it does not shut its cluster down in the end.
 	cannotSuspend bool
 
@@ -45,6 +48,10 @@ type role struct {
 
 	// These are numbers of pods. Beyond its minimum, a role grows and shrinks by whole units.
 	minimum, desired, unit int
+	// maximum is the size to which Ray's autoscaler may grow the role, or 0.
+	maximum int
+	// completions is how many pods have to succeed, or 0 if each pod runs once. succeeded counts those that have.
+	completions, succeeded int
 
 	// If segmentSize is not 0, the pods are grouped into segments of that size, according to the number in their indexLabel.
 	segmentSize int
@@ -52,6 +59,8 @@ type role struct {
 
 	// startsLater is true if the pods are created only when those of other roles are ready.
 	startsLater bool
+	// awaitedBy has the roles whose pods are created only when all pods of this role are ready.
+	awaitedBy []*role
 	// If follows is not empty, the pods from the index firstFollower on are created when the first pod of their exclusive domain has a
 	// node. They select the value that this node has for the label.
 	follows       string
@@ -146,6 +155,17 @@ func (r *role) segmentOf(object *corev1.Pod) int {
 	return index / r.segmentSize
 }
 
+// adjustSize leaves out the pods that have succeeded. It also raises the minimum to all pods while a later role waits for them.
+func (r *role) adjustSize() {
+	if r.succeeded > 0 {
+		r.desired = max(0, min(r.desired, cmp.Or(r.completions, r.desired)-r.succeeded))
+		r.minimum = min(r.minimum, r.desired)
+	}
+	if slices.ContainsFunc(r.awaitedBy, func(later *role) bool { return len(later.running)+len(later.pending)+later.succeeded == 0 }) {
+		r.minimum = r.desired
+	}
+}
+
 // addAbsentPods fills a role up to its desired size. It must be called after the existing pods have been read.
 func (c *cluster) addAbsentPods(r *role) {
 	existing := map[int]int{}
@@ -194,3 +214,6 @@ func (c *cluster) pendingPod(uid string) *pod {
 
 // isAdopted reports whether another scheduler has bound running pods of the gang. capmgr need not restart such a gang.
 func (g *gang) isAdopted() bool { return slices.ContainsFunc(g.running(), isOfOtherScheduler) }
+
+// comesBack reports whether a gang starts again after it has been evicted.
+func (g *gang) comesBack() bool { return !strings.HasPrefix(g.workload, "pod/") && !g.cannotSuspend }

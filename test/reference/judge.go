@@ -27,7 +27,11 @@ const (
 	NoWaste    Property = "no waste"    // Nothing is bought or billed that was not needed.
 	TrueStatus Property = "true status" // Running means that the whole minimum runs, and all numbers are right.
 
-	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a monthly budget forbids.
+	Permitted Property = "permitted"  // Every eviction has a right, and every bind keeps the constraints of its gang.
+	FairPrice Property = "fair price" // No permitted purchase is much cheaper.
+	InTurn    Property = "in turn"    // Priorities and reservations are not overtaken.
+
+	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a budget or a scaling limit forbids.
 	OnlyIdleReclaimed Property = "only idle GPUs are reclaimed" // An idle policy never stops a gang that is working.
 
 	HarmlessSlips Property = "slips are harmless" // A change to a Queue or PriorityClass stops nothing by itself.
@@ -65,6 +69,9 @@ type Judge struct {
 	// ActivityOf returns what the named workload is really doing.
 	ActivityOf func(name string) Activity
 
+	// BootTimes has the time that the nodes of each node group really need. It may leave groups out.
+	BootTimes map[string]time.Duration
+
 	// HasSlip is true while a Queue or PriorityClass has a mistake that is going to be corrected within a minute.
 	HasSlip bool
 
@@ -83,10 +90,7 @@ type Judge struct {
 	changes int
 	// classes has the value that each PriorityClass had when it was first seen. Later values are slips.
 	classes map[string]int
-	// prepared has the gangs for which nodes were bought or other pods were evicted.
-	prepared map[string]bool
-	// displaced has the gangs that have lost pods to another gang, and have had none bound since.
-	displaced map[string]bool
+	history *history
 	// situations counts the plans by their reasons and the kinds of their steps.
 	situations map[string]uint
 }
@@ -117,7 +121,7 @@ func (j *Judge) Check(p *plan.Plan) error {
 	if slices.ContainsFunc(j.Violations, func(v Violation) bool { return v.Name() == j.Only }) {
 		return ErrFound
 	}
-	err := j.CheckPlan(p)
+	err := errors.Join(j.CheckPlan(p), j.followNodes(p))
 	if err != nil || !j.isSampled(p) {
 		return err
 	}
@@ -155,6 +159,8 @@ func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.R
 // plan is applied.
 func (j *Judge) CheckPlan(p *plan.Plan) error {
 	j.noteClasses()
+	j.past().noteFailures(j.World.Decided(), p)
+	defer j.past().notePlan(p)
 	isJudged := j.HasSlip && len(p.Steps) > 0
 	for _, step := range p.Steps {
 		switch step := step.(type) {
@@ -188,7 +194,15 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		d.checkNecessary(e)
 		d.checkEnough(e)
 		d.checkQuotaOfVictim(e)
+		d.checkSmallerLoss(e)
 	}
+	for _, g := range d.gangs {
+		d.checkPriorities(g)
+		d.checkReservation(g)
+	}
+	d.checkRights()
+	d.checkDomains()
+	d.checkTakeovers()
 	if j.HasSlip {
 		d.checkSlip()
 	}
@@ -196,9 +210,9 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	d.checkPurchases()
 	d.checkBinds()
 	d.checkReclaims()
-	d.checkBudgets(func(g *gang) bool { return j.prepared[g.String()] })
-	j.notePreparations(d)
-	j.noteChains(d)
+	d.checkBudgets()
+	d.notePreparations()
+	d.noteChains()
 	return nil
 }
 
@@ -233,7 +247,13 @@ func (j *Judge) CheckRest(p *plan.Plan) error {
 		c.checkGrows(g)
 		c.checkIsReclaimed(g)
 	}
+	c.checkEmptyNodes(p, c.history.lastUsed)
 	return nil
+}
+
+// demand returns a question for the nodes that some pods of a gang may certainly use or buy.
+func (c *cluster) demand(g *gang, pods, staying []*pod) question {
+	return question{pods: pods, staying: staying, buyer: c.asBuyer(g), allows: c.isOpenTo}
 }
 
 // checkStarts reports a violation if a gang does not have its whole minimum although it could have it. For a partly running gang,
@@ -243,17 +263,20 @@ func (c *cluster) checkStarts(g *gang) {
 		return
 	}
 	everyone := func(*gang) bool { return true }
-	rule, q := "a gang could start", question{pods: g.missing(), staying: c.running, buyer: c.asBuyer(g)}
+	rule, q := "a gang could start", c.demand(g, g.missing(), c.running)
 	if len(g.running()) > 0 {
 		rule = "a gang could regain its minimum"
 	}
 	w, ok := c.withEvictions(q, c.victimSets(g, q.pods, everyone))
+	if !ok && len(c.finished) > 0 {
+		w, ok = c.withEvictions(q, [][]victim{{{pods: c.finished}}})
+	}
 	if !ok && sum(q.pods).gpu > 0 {
 		w, ok = c.withIdleVictims(g, q)
 	}
 	if !ok && len(g.running()) > 0 && !g.isAdopted() {
 		rule = "a gang could restart elsewhere"
-		w, ok = c.withEvictions(question{pods: g.minimum(), staying: without(c.running, g.running()), buyer: c.asBuyer(g)}, [][]victim{nil})
+		w, ok = c.withEvictions(c.demand(g, g.minimum(), without(c.running, g.running())), [][]victim{nil})
 	}
 	if !ok {
 		return
@@ -278,7 +301,7 @@ func (c *cluster) checkGrows(g *gang) {
 		if len(r.running)+r.unit > r.desired {
 			continue
 		}
-		if p, ok := c.place(question{pods: r.next(r.unit), staying: c.running, buyer: c.asBuyer(g)}); ok {
+		if p, ok := c.place(c.demand(g, r.next(r.unit), c.running)); ok {
 			c.violated(Complete, "an elastic role could grow", "%s: %s", g, p)
 		}
 	}
@@ -310,13 +333,13 @@ func (j *Judge) CheckEnd() error {
 	// A gang that has lost nodes may no longer fit alone. It never ends, and capmgr stops it only for gangs that need at least as much.
 	staying := slices.Clone(foreign)
 	for _, g := range c.gangs {
-		if _, ok := c.place(question{pods: g.minimum(), staying: foreign, buyer: c.asBuyer(g)}); !ok || g.isAdopted() {
+		if _, ok := c.place(c.demand(g, g.minimum(), foreign)); !ok || g.isAdopted() {
 			staying = append(staying, g.running()...)
 		}
 	}
 	var stuck []string
 	for _, g := range c.gangs {
-		if p, ok := c.place(question{pods: g.minimum(), staying: staying, buyer: c.asBuyer(g)}); ok && !c.mayWaitForBudget(g) && !g.isAdopted() {
+		if p, ok := c.place(c.demand(g, g.minimum(), staying)); ok && !c.mayWaitForBudget(g) && !g.isAdopted() {
 			stuck = append(stuck, fmt.Sprintf("%s (%s)", g, p))
 		}
 	}

@@ -119,7 +119,7 @@ func (c *cluster) scalingLimits(g *gang) (limits []scalingLimit) {
 			limits = append(limits, scalingLimit{s, q})
 		}
 	}
-	if s := c.world.Config.Defaults.Scaling; len(limits) == 0 && s != nil {
+	if s := c.world.Config.Defaults.Scaling; len(limits) == 0 && len(path) > 0 && s != nil {
 		limits = append(limits, scalingLimit{s, path[0]})
 	}
 	return limits
@@ -163,9 +163,8 @@ func (c *cluster) keptNodes(all placement) (kept []*node) {
 		}
 		isUsed := slices.ContainsFunc(all, func(a assignment) bool { return a.node == n && a.pod.role != nil }) ||
 			slices.ContainsFunc(c.running, func(p *pod) bool { return p.node == n && !c.world.BelongsToNode(p.object) })
-		isProtected := n.object.Annotations["cluster-autoscaler.kubernetes.io/scale-down-disabled"] == "true"
 		isWarm := (keepsWarm || c.minNodes(n.group) > 0) && !c.isHopeful
-		if isUsed || isProtected || isWarm || !n.isBilled() || !n.usable {
+		if c.keepsAllNodes || isUsed || n.isProtected() || isWarm || !n.isBilled() || !n.usable {
 			kept = append(kept, n)
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
@@ -113,7 +115,13 @@ func (d *decision) scheduled(roles []*role) []*pod {
 // unit of each role.
 func (s statement) requests() [][]*pod {
 	if s.status.Reason != plan.Running {
-		return [][]*pod{s.gang.missing(), s.gang.minimum()}
+		// The templates may have containers that the simulated operators leave out of their pods.
+		declared := s.gang.collect(func(r *role) []*pod {
+			object := &corev1.Pod{ObjectMeta: r.template.ObjectMeta, Spec: r.template.Spec}
+			object.Namespace = s.gang.namespace
+			return slices.Repeat([]*pod{s.newPod(object)}, r.minimum)
+		})
+		return [][]*pod{s.gang.missing(), s.gang.minimum(), declared}
 	}
 	var units [][]*pod
 	for _, r := range s.gang.roles {

@@ -18,6 +18,8 @@ type question struct {
 
 	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
 	allows func(*pod, *node) bool
+	// accepts may rule out an answer, or the beginning of one. It may be nil.
+	accepts func(placement) bool
 	// chosenGPUs has the shared GPUs that some pods must take if they go to the same node.
 	chosenGPUs placement
 	// buyer is the gang within whose limits nodes may be bought. If it is nil, no nodes may be bought.
@@ -45,6 +47,16 @@ func (p placement) String() string {
 		texts = append(texts, a.pod.object.Name+" on "+a.node.name())
 	}
 	return strings.Join(texts, ", ")
+}
+
+// asRunning returns the pods of a placement as they will be after they have been bound.
+func (p placement) asRunning() (pods []*pod) {
+	for _, a := range p {
+		running := *a.pod
+		running.node, running.sharedGPU = a.node, a.sharedGPU
+		pods = append(pods, &running)
+	}
+	return pods
 }
 
 // newNodes returns the nodes of a placement that have to be bought.
@@ -134,6 +146,9 @@ func (s *search) passInSomeOrder(earlier, later placement) bool {
 func (s *search) answer() placement { return s.placed[len(s.staying):] }
 
 func (s *search) placeAll(pods []*pod) bool {
+	if s.accepts != nil && !s.accepts(s.answer()) {
+		return false
+	}
 	if len(pods) == 0 {
 		return s.fitsWhenCreated() &&
 			(s.buyer == nil || s.mayBuy(s.buyer, slices.Concat(s.placed, placesOf(s.evicted))) && s.fitsWhenBooted())
@@ -279,6 +294,9 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 	if !n.mayHaveAnyDriver && (p.claimsGPUs && !n.hasDRA || p.sharesGPU && n.hasDRA) {
 		return nil
 	}
+	if p.gpuMemory > n.gpuMemory() {
+		return nil
+	}
 	free, shared := n.capacity.gpu, map[string]int64{}
 	for _, a := range s.placed {
 		switch {
@@ -289,7 +307,7 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 			if shared[a.sharedGPU] == 0 {
 				free, names = free-wholeGPU, append(names, a.sharedGPU)
 			}
-			if shared[a.sharedGPU] += a.pod.needs.gpu; a.pod.lostHolder && a.node == a.pod.node && a.sharedGPU == a.pod.sharedGPU {
+			if shared[a.sharedGPU] += a.pod.needsOn(n).gpu; a.pod.lostHolder && a.node == a.pod.node && a.sharedGPU == a.pod.sharedGPU {
 				shared[a.sharedGPU] = wholeGPU
 			}
 		}
@@ -305,7 +323,7 @@ func (s *search) gpusFor(p *pod, n *node) (names []string) {
 		names = []string{s.chosenGPUs[k].sharedGPU}
 	}
 	return slices.DeleteFunc(names, func(name string) bool {
-		return shared[name]+p.needs.gpu > wholeGPU || shared[name] == 0 && free < wholeGPU
+		return shared[name]+p.needsOn(n).gpu > wholeGPU || shared[name] == 0 && free < wholeGPU
 	})
 }
 

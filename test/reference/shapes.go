@@ -11,6 +11,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -46,6 +47,8 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 		switch o := o.(type) {
 		case *corev1.Pod:
 			c.readPod(o)
+		case *appsv1.Deployment, *appsv1.StatefulSet:
+			c.readSinglePods(o)
 		case *batchv1.Job:
 			c.readJob(o)
 		case *rayv1.RayCluster:
@@ -68,17 +71,24 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 
 // roleOf returns the role of a pod, or nil if none of its owners is a known workload.
 func (c *cluster) roleOf(p *corev1.Pod) *role {
-	for o := metav1.Object(p); ; {
+	for o := store.Object(p); o != nil; o = c.controllerOf(o) {
 		if find := c.roleFinders[o.GetUID()]; find != nil {
 			return find(p)
 		}
-		owner := metav1.GetControllerOf(o)
-		k := slices.IndexFunc(c.objects, func(o store.Object) bool { return owner != nil && o.GetUID() == owner.UID })
-		if k < 0 {
-			return nil
-		}
-		o = c.objects[k]
 	}
+	return nil
+}
+
+func (c *cluster) controllerOf(o store.Object) store.Object {
+	owner := metav1.GetControllerOf(o)
+	if k := slices.IndexFunc(c.objects, func(o store.Object) bool { return owner != nil && o.GetUID() == owner.UID }); k >= 0 {
+		return c.objects[k]
+	}
+	return nil
+}
+
+func (c *cluster) isOwnedBy(o, owner store.Object) bool {
+	return o != nil && (o.GetUID() == owner.GetUID() || c.isOwnedBy(c.controllerOf(o), owner))
 }
 
 func (c *cluster) addGang(owner store.Object) *gang {
@@ -86,8 +96,10 @@ func (c *cluster) addGang(owner store.Object) *gang {
 	g := &gang{
 		kind: kind, namespace: owner.GetNamespace(), name: owner.GetName(),
 		workload: strings.ToLower(kind) + "/" + owner.GetNamespace() + "/" + owner.GetName(),
-		queue:    labels[v1alpha1.QueueLabel], labels: labels,
+		queue:    labels[v1alpha1.QueueLabel], labels: labels, created: owner.GetCreationTimestamp().Time,
 	}
+	isServer := slices.Contains([]string{"Deployment", "StatefulSet", "LeaderWorkerSet"}, kind)
+	g.keepsWork = isServer || owner.GetAnnotations()["capmgr.io/checkpoint-time"] != ""
 	g.runtime, _ = time.ParseDuration(owner.GetAnnotations()[v1alpha1.ExpectedRuntimeAnnotation]) // It is 0 without the annotation.
 	c.gangs = append(c.gangs, g)
 	c.addGangDomains(g, owner.GetAnnotations())
@@ -115,13 +127,32 @@ func (g *gang) byLabel(label string) roleFinder {
 }
 
 func (c *cluster) readPod(p *corev1.Pod) {
-	if p.Status.Phase != corev1.PodSucceeded && p.Status.Phase != corev1.PodFailed {
+	if !hasEnded(p) {
 		c.addRole(c.addGang(p), p, "pod", corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}, 1, 1)
 	}
 }
 
+// readSinglePods adds a gang for each pod of a workload whose pods start independently of each other.
+func (c *cluster) readSinglePods(owner store.Object) {
+	roles := map[types.UID]*role{}
+	for _, p := range c.world.Pods() {
+		if c.isOwnedBy(p, owner) && !hasEnded(p) && p.DeletionTimestamp == nil {
+			g := c.addGang(owner)
+			g.kind, g.name = "Pod", p.Name
+			roles[p.UID] = c.addRole(g, owner, "pod", corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}, 1, 1)
+		}
+	}
+	c.roleFinders[owner.GetUID()] = func(p *corev1.Pod) *role { return roles[p.UID] }
+}
+
 func (c *cluster) readJob(j *batchv1.Job) {
-	c.addRole(c.addGang(j), j, "pod", j.Spec.Template, number(j.Annotations[minMemberAnnotation], 1), int(ptr.Deref(j.Spec.Parallelism, 1)))
+	minimum := number(j.Annotations[minMemberAnnotation], 0)
+	if minimum == 0 {
+		c.readSinglePods(j)
+		return
+	}
+	r := c.addRole(c.addGang(j), j, "pod", j.Spec.Template, minimum, int(ptr.Deref(j.Spec.Parallelism, 1)))
+	r.completions = int(ptr.Deref(j.Spec.Completions, 0))
 }
 
 // waitsForUser reports whether a workload is suspended, and capmgr will not resume it.
@@ -137,6 +168,15 @@ func (c *cluster) readRayJob(j *rayv1.RayJob) {
 	rc := store.Get[*rayv1.RayCluster](c.world.Objects, j.Namespace, j.Status.RayClusterName)
 	g := c.readRayCluster(j, cmp.Or(rc, &rayv1.RayCluster{ObjectMeta: j.ObjectMeta, Spec: *j.Spec.RayClusterSpec}))
 	g.cannotSuspend = !j.Spec.ShutdownAfterJobFinishes
+}
+
+// isLeftOver reports whether a pod belongs to a preemptible RayJob that has ended.
+func (c *cluster) isLeftOver(p *pod) bool {
+	return slices.ContainsFunc(store.List[*rayv1.RayJob](c.world.Objects), func(j *rayv1.RayJob) bool {
+		g := &gang{labels: j.Labels}
+		c.setPriority(g)
+		return g.preemptible && rayv1.IsJobDeploymentTerminal(j.Status.JobDeploymentStatus) && c.isOwnedBy(p.object, j)
+	})
 }
 
 // isOfSuspendedJob reports whether a pod is about to be deleted, because KubeRay has shut down the cluster of a suspended RayJob.
@@ -170,7 +210,8 @@ func (c *cluster) readRayCluster(owner store.Object, rc *rayv1.RayCluster) *gang
 		if minimum == 0 && !ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) {
 			minimum = desired
 		}
-		c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts).unit = hosts
+		r := c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts)
+		r.unit, r.maximum = hosts, int(ptr.Deref(w.MaxReplicas, 0))*hosts
 	}
 	return g
 }
@@ -183,12 +224,19 @@ type operatorSpec struct {
 	ElasticPolicy          struct {
 		MinReplicas *int `json:"minReplicas"`
 	} `json:"elasticPolicy"`
+	RunPolicy struct {
+		SchedulingPolicy struct {
+			MinAvailable *int `json:"minAvailable"`
+		} `json:"schedulingPolicy"`
+	} `json:"runPolicy"`
 
 	ReplicatedJobs []struct {
 		Name      string                  `json:"name"`
 		Replicas  *int                    `json:"replicas"`
 		Template  batchv1.JobTemplateSpec `json:"template"`
-		DependsOn []any                   `json:"dependsOn"`
+		DependsOn []struct {
+			Name string `json:"name"`
+		} `json:"dependsOn"`
 	} `json:"replicatedJobs"`
 
 	Replicas             *int `json:"replicas"`
@@ -243,11 +291,12 @@ func (c *cluster) readKubeflowJob(u *unstructured.Unstructured, spec operatorSpe
 	for _, name := range slices.Sorted(maps.Keys(specs)) { // In alphabetical order, Worker comes last.
 		desired := ptr.Deref(specs[name].Replicas, 1)
 		minimum := desired
-		if total := spec.ElasticPolicy.MinReplicas; total != nil && name == "Worker" {
+		if total := cmp.Or(spec.RunPolicy.SchedulingPolicy.MinAvailable, spec.ElasticPolicy.MinReplicas); total != nil && name == "Worker" {
 			minimum = *total - others
 		}
 		others += desired
 		r := c.addRole(g, u, strings.ToLower(name), specs[name].Template, minimum, desired)
+		r.awaitedBy = only(g.roles, func(other *role) bool { return other.startsLater })
 		r.startsLater = name == "Launcher" && spec.LauncherCreationPolicy == "WaitForWorkersReady"
 		c.addSegments(r, u.GetAnnotations(), "training.kubeflow.org/replica-index")
 	}
@@ -262,6 +311,12 @@ func (c *cluster) readJobSet(u *unstructured.Unstructured, spec operatorSpec) {
 			name := fmt.Sprintf("%s-%d", replicated.Name, index)
 			r := c.addRole(g, u, name, job.Spec.Template, number(job.Annotations[minMemberAnnotation], desired), desired)
 			r.startsLater = len(replicated.DependsOn) > 0
+			r.completions = int(ptr.Deref(job.Spec.Completions, 0))
+			for _, dependency := range replicated.DependsOn {
+				for _, earlier := range g.rolesCalled(dependency.Name) {
+					earlier.awaitedBy = append(earlier.awaitedBy, r)
+				}
+			}
 			g.addExclusiveDomain(u.GetAnnotations(), "alpha.jobset.sigs.k8s.io/exclusive-topology", r)
 		}
 	}

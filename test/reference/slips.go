@@ -27,6 +27,9 @@ func (j *Judge) noteClasses() {
 // setPriority gives a gang the value of its class. A slip in the class counts only for a gang that does not run, and only if the class exists.
 func (c *cluster) setPriority(g *gang) {
 	name := g.labels[v1alpha1.PriorityClassLabel]
+	if name == "" && strings.HasPrefix(g.workload, "deployment/") {
+		name = v1alpha1.PriorityClassInference
+	}
 	g.priority = priorities[name]
 	if value, isKnown := c.classes[name]; isKnown {
 		g.priority = value
@@ -40,22 +43,12 @@ func (c *cluster) setPriority(g *gang) {
 	}
 }
 
-// checkSlip checks a plan that was made during a slip. Work may be stopped only for a reason of its own or for a gang that has the right to
-// its place, and nodes that are booting stay with their gang.
+// checkSlip checks a plan that was made during a slip. Nodes that are booting stay with their gang. checkRights covers the
+// running work, because setPriority ignores the slip.
 func (d *decision) checkSlip() {
 	for _, step := range d.plan.Steps {
-		if d.stopsForNobody(step) {
-			d.violated(HarmlessSlips, "work is stopped for nobody", "%s", step)
-		}
 		if s, is := step.(plan.UpdateCapacityRequest); is && d.givesUpBootingNodes(s) {
 			d.violated(HarmlessSlips, "a purchase is lost", "%s", step)
-		}
-	}
-	for _, e := range d.evictions {
-		isOutranked := e.relocates || e.gang.queue != e.beneficiary.queue || e.gang.priority < e.beneficiary.priority || len(e.gang.missing()) > 0
-		isMovedByResize := len(e.pods) < len(e.gang.running()) && e.gang.priority == e.beneficiary.priority
-		if !d.isReclaimable(e.gang) && (!e.gang.preemptible || !isOutranked && !isMovedByResize) {
-			d.violated(HarmlessSlips, "a gang loses its priority", "%s is evicted for %s", e.gang, e.beneficiary)
 		}
 	}
 }

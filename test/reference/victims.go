@@ -12,6 +12,11 @@ type victim struct {
 	pods []*pod
 }
 
+// stopsGang reports whether the gang is left with less than its minimum.
+func (v victim) stopsGang() bool {
+	return slices.ContainsFunc(v.gang.roles, func(r *role) bool { return len(without(r.running, v.pods)) < r.minimum })
+}
+
 // losses returns every way in which a gang can lose pods: any of its elastic units, or everything.
 func (g *gang) losses() (losses []victim) {
 	some := [][]*pod{nil}
@@ -73,7 +78,7 @@ func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
 			if v.gang.priority >= g.priority {
 				return false
 			}
-		} else if !c.mayReclaim(g, pods, v, victims) {
+		} else if c.isSpent(g.queue) || !c.mayReclaim(g, pods, v, victims) {
 			return false
 		}
 	}
@@ -81,22 +86,34 @@ func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
 }
 
 // mayReclaim reports whether some pods may take GPUs from a victim in another queue. Below the common ancestor of the two queues, the pods'
-// own queues must stay within their quotas. The victim's side must still be above its quota after all the other victims are gone, so that
-// the order of the evictions does not matter.
+// own queues must stay within their GPU quotas. The victim's side must still be above its quota after all the other victims are gone, so
+// that the order of the evictions does not matter.
 func (c *cluster) mayReclaim(g *gang, pods []*pod, v victim, victims []victim) bool {
-	mine, theirs := c.path(g.queue), c.path(v.gang.queue)
-	isCommon := func(q *queuev2.Queue) bool { return slices.Contains(mine, q) && slices.Contains(theirs, q) }
-	mine, theirs = slices.DeleteFunc(slices.Clone(mine), isCommon), slices.DeleteFunc(slices.Clone(theirs), isCommon)
-	if len(mine) == 0 || len(theirs) == 0 || c.usage(mine[0], pods).gpu == 0 || c.usage(theirs[0], v.pods).gpu == 0 {
+	mine, theirs := c.branches(g, v.gang)
+	gpus := amount{gpu: sum(pods).gpu}
+	if len(mine) == 0 || len(theirs) == 0 || gpus.gpu == 0 {
 		return false
 	}
 	for _, q := range mine {
-		if !staysWithin(q, quotaOf, c.usage(q, c.running), c.usage(q, pods)) {
+		if !staysWithin(q, quotaOf, c.usage(q, c.running), gpus) {
 			return false
 		}
 	}
-	others := without(podsOf(victims), v.pods)
-	return c.isAboveQuota(theirs[len(theirs)-1], without(c.running, others))
+	staying := without(c.running, without(podsOf(victims), v.pods))
+	if sum(v.gang.running()).gpu > 0 {
+		return c.isAboveQuota(theirs[len(theirs)-1], staying)
+	}
+	// Work without GPUs has to give way only on GPU nodes, and only beyond all finite quotas.
+	isElsewhere := slices.ContainsFunc(v.pods, func(p *pod) bool { return p.node.capacity.gpu == 0 })
+	return !isElsewhere && !slices.ContainsFunc(theirs, func(q *queuev2.Queue) bool {
+		quotas, used := quotasOf(q), c.usage(q, staying)
+		return used.cpu <= quotas.cpu || used.memory <= quotas.memory
+	})
+}
+
+// branches returns the queues of two gangs with their ancestors, up to but not including the first one that they have in common.
+func (c *cluster) branches(a, b *gang) (ofA, ofB []*queuev2.Queue) {
+	return without(c.path(a.queue), c.path(b.queue)), without(c.path(b.queue), c.path(a.queue))
 }
 
 func (c *cluster) isAboveQuota(q *queuev2.Queue, pods []*pod) bool {

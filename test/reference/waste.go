@@ -26,17 +26,14 @@ func (d *decision) blame(p Property, g *gang, q question) Property {
 }
 
 // noteChains counts the gangs that evict others in order to get back what they have lost by an eviction.
-func (j *Judge) noteChains(d *decision) {
-	if j.displaced == nil {
-		j.displaced = map[string]bool{}
-	}
+func (d *decision) noteChains() {
 	for _, a := range d.bound {
-		delete(j.displaced, a.pod.role.gang.String())
+		delete(d.history.displaced, a.pod.role.gang.key())
 	}
 	for _, e := range d.evictions {
-		if j.displaced[e.beneficiary.String()] && e.gang != e.beneficiary {
+		if d.history.displaced[e.beneficiary.key()] && e.gang != e.beneficiary {
 			d.violated(EvictionChain, "a victim evicts another gang", "%s evicts %s", e.beneficiary, e.gang)
 		}
-		j.displaced[e.gang.String()] = true
+		d.history.displaced[e.gang.key()] = true
 	}
 }

@@ -21,7 +21,7 @@ import (
 const settlingTime = "200h"
 
 func startJudging(s *scenario, _ []string) (string, error) {
-	s.judge = &reference.Judge{DecideAnew: decideAnew, World: s.world.World, ActivityOf: s.trueActivity, Only: s.onlyRule}
+	s.judge = &reference.Judge{DecideAnew: decideAnew, World: s.world.World, ActivityOf: s.trueActivity, BootTimes: s.bootTimes, Only: s.onlyRule}
 	for _, name := range slices.Sorted(maps.Keys(s.files)) {
 		for document := range bytes.SplitSeq(s.files[name], []byte("\n---\n")) {
 			// This leaves out the events and the short forms of objects, which have no kind.

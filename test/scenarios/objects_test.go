@@ -8,6 +8,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
@@ -98,6 +99,7 @@ func (f nodeGroupSpec) group(name string) (*simulate.Group, error) {
 		Shape: cloud.NodeTemplate{
 			MilliCPU: int64(shape.AllocatableMilliCPU()), Memory: int64(shape.AllocatableMemoryMiB()) << 20,
 			GPUs: int64(shape.GPUs), Pods: int64(shape.MaxPods), Labels: f.Labels,
+			GPUModel: shape.GPUModel, GPUMemory: int64(shape.GPUMemoryMiB) << 20,
 		},
 	}
 	g.Zones, g.PlacementGroup = f.Zones, f.PlacementGroup
@@ -194,6 +196,8 @@ type queueSpec struct {
 	Priority *int     `json:"priority,omitempty"`
 	Scaling  string   `json:"scaling,omitempty"` // the annotation
 
+	MemoryQuotaGB *float64 `json:"memoryQuotaGB,omitempty"` // in 10^9 bytes
+
 	MaxMonthlyCost string `json:"maxMonthlyCost,omitempty"` // the annotation
 	IdlePolicy     string `json:"idlePolicy,omitempty"`     // the annotation
 
@@ -225,6 +229,9 @@ func (f queueSpec) queue() *queuev2.Queue {
 		GPU: limit(f.GPUs, 1), CPU: limit(f.CPUs, 1000), Memory: limit(f.MemoryGB, 1000),
 	}
 	q.Spec.Resources.GPU.Quota = ptr.Deref(f.Quota, queuev2.Unlimited)
+	if f.MemoryQuotaGB != nil {
+		q.Spec.Resources.Memory.Quota = *f.MemoryQuotaGB * 1000
+	}
 	if f.CPUQuota != nil {
 		q.Spec.Resources.CPU.Quota = *f.CPUQuota * 1000
 	}
@@ -518,6 +525,13 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		j.Namespace = orDefault(j.Namespace, namespace)
 		return w.Create(j)
+	case "Deployment":
+		d := &appsv1.Deployment{}
+		if err := read(d); err != nil {
+			return err
+		}
+		d.Namespace = orDefault(d.Namespace, namespace)
+		return w.Create(d)
 	case "PodGroup":
 		g := &schedulingv1beta1.PodGroup{}
 		if err := read(g); err != nil {

@@ -94,7 +94,7 @@ func TestReferenceJudgesEvictions(t *testing.T) {
 	for pods, want := range map[int][]string{
 		1: {"a victim is superfluous"},
 		2: nil,
-		4: {"an eviction does not let its beneficiary start"},
+		4: {"an eviction does not let its beneficiary start", "work of another queue is evicted without a right"},
 	} {
 		s := judged(t, "create first\nrun\ncreate second", gpuJob("old", "speech", 2, ""), gpuJob("new", "vision", pods, ""))
 		job := func(name string) snapshot.ObjectRef {

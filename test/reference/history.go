@@ -1,0 +1,108 @@
+package reference
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// history is what the reference remembers of earlier plans. Gangs are identified by their keys.
+type history struct {
+	// hasLostPods has the gangs that have ever been victims.
+	hasLostPods map[string]bool
+	// displaced has the gangs that have lost pods to another gang, and have had none bound since.
+	displaced map[string]bool
+	// prepared has the gangs for which nodes were bought or other pods were evicted.
+	prepared map[string]bool
+	// held has the gangs for which the previous plan held capacity that they could not use yet.
+	held map[string]bool
+	// reservations has the latest reservation of each gang that still waits for it.
+	reservations map[string]plan.Reservation
+
+	// hasFailed has the node groups that have ever refused a launch, delivered useless nodes, or lost a Spot instance.
+	hasFailed map[string]bool
+	// timedOut has the purchases from a single node group whose nodes did not join. Any bind clears it.
+	timedOut map[attempt]bool
+
+	// lastUsed has the last time at which a node was new or had work. lastWanted also counts the times at which a gang may have needed it.
+	lastUsed, lastWanted map[string]time.Time
+	// wasUsed and wereWanted describe the nodes as of the previous plan.
+	wasUsed       map[string]bool
+	wereWanted    bool
+	lastNodeCheck time.Time
+	// returns counts the plans since the last bind that have terminated a working node which was launched since then.
+	returns  int
+	lastBind time.Time
+}
+
+// attempt identifies a gang's purchases from a node group.
+type attempt struct{ gang, group string }
+
+func (j *Judge) past() *history {
+	if j.history == nil {
+		j.history = &history{
+			hasLostPods: map[string]bool{}, held: map[string]bool{}, reservations: map[string]plan.Reservation{},
+			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
+			lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
+		}
+	}
+	return j.history
+}
+
+// noteFailures must be called before a plan is judged, because the plan already reacts to these failures.
+func (h *history) noteFailures(s *snapshot.Snapshot, p *plan.Plan) {
+	for _, g := range s.NodeGroups {
+		isInterrupted := slices.ContainsFunc(g.Zones, func(z snapshot.GroupZone) bool { return !g.In(z.Name).InterruptedAt.IsZero() })
+		if hasJustRefused(s.Now)(g) || isInterrupted || !g.InterruptedAt.IsZero() {
+			h.hasFailed[g.Name] = true
+		}
+	}
+	for _, step := range p.Steps {
+		update, is := step.(plan.UpdateCapacityRequest)
+		if !is || update.State != plan.RequestFailed {
+			continue
+		}
+		for _, r := range only(s.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.Request == update.Request }) {
+			for _, part := range r.Nodes {
+				h.hasFailed[part.Group] = true
+			}
+			if g := s.Gang(r.Gang); g != nil && len(r.Nodes) == 1 && update.Reason == "ProvisionTimeout" {
+				h.timedOut[attempt{g.Ref().String(), r.Nodes[0].Group}] = true
+			}
+		}
+	}
+}
+
+// notePlan must be called after a plan has been judged.
+func (h *history) notePlan(p *plan.Plan) {
+	for _, step := range p.Steps {
+		switch step := step.(type) {
+		case plan.Evict:
+			h.hasLostPods[step.Gang.String()] = true
+		case plan.Bind:
+			h.returns, h.lastBind = 0, p.Now
+			clear(h.timedOut)
+		}
+	}
+	clear(h.held)
+	awaitsPods := map[string]bool{}
+	for _, s := range p.Statuses {
+		if waitsWithCapacity(s) {
+			h.held[s.Gang.String()], awaitsPods[s.Gang.String()] = true, s.Reason == plan.WaitingForPreemption
+		}
+	}
+	// A plan need not list a reservation while the work that it has waited for terminates.
+	maps.DeleteFunc(h.reservations, func(gang string, _ plan.Reservation) bool { return !awaitsPods[gang] })
+	for _, r := range p.Reservations {
+		h.reservations[r.Gang.String()], h.held[r.Gang.String()] = r, true
+	}
+}
+
+func waitsWithCapacity(s *plan.Status) bool {
+	return slices.Contains([]plan.Reason{
+		plan.GangIncomplete, plan.WaitingForPreemption, plan.WaitingForNodes, plan.WaitingForVolumes, plan.BindRejected,
+	}, s.Reason)
+}
