@@ -25,6 +25,24 @@ func cpuQuota(_ *scene, q object, d dice) bool {
 	return true
 }
 
+func memoryQuota(_ *scene, q object, d dice) bool {
+	q["memoryQuotaGB"] = oneOf(d, 0, 20, 40)
+	return true
+}
+
+func reserveAfter(s *scene, q object, d dice) bool {
+	config := child(s.config, "queues", nameOf(q))
+	config["reserveAfter"], config["reserveFor"] = oneOf(d, "5m", "30m"), oneOf(d, "1h", "12h")
+	return true
+}
+
+// minimumRuntime protects new work by a setting of its queue, or of the parent.
+func minimumRuntime(s *scene, q object, d dice) bool {
+	q = oneOf(d, q, s.topQueueOf(nameOf(q)))
+	q["preemptMinRuntime"], q["reclaimMinRuntime"] = oneOf(d, "0s", "30m", "8h"), oneOf(d, "0s", "30m", "8h")
+	return true
+}
+
 // queueHierarchy puts the first queue and some of the others below a parent.
 func queueHierarchy(s *scene, d dice) bool {
 	parent := object{"name": parentQueue, "quota": oneOf(d, 0, 2, 4, 6)}
@@ -153,7 +171,7 @@ func scalingLimit(s *scene, g *sceneGroup, d dice) bool {
 	case 1:
 		child(s.config, "limits")["maxNodes"] = d.between(2, 4)
 	case 2:
-		child(s.config, "limits")["maxHourlyCost"] = oneOf(d, 6, 8, 12)
+		child(s.config, "limits")["maxHourlyCost"] = oneOf(d, 2, 6, 8)
 	case 3:
 		child(s.config, "limits")["maxNewNodesPerHour"] = d.between(1, 3)
 	case 4:

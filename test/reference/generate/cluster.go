@@ -58,6 +58,7 @@ type kind string
 
 const (
 	pod             kind = "Pod"
+	deployment      kind = "Deployment"
 	job             kind = "Job"
 	rayCluster      kind = "RayCluster"
 	pyTorchJob      kind = "PyTorchJob"
@@ -77,6 +78,7 @@ type workload struct {
 	gangs      int // Only a LeaderWorkerSet has more than one.
 	workers    int
 	cpus, gpus int // These are the requests of one worker.
+	memoryGi   int
 }
 
 // use applies a feature to one part of the cluster.

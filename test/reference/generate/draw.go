@@ -26,24 +26,14 @@ var arrivals = []time.Duration{0, 0, 0, 2 * time.Minute, 10 * time.Minute, 10 * 
 // Draw returns the cluster for a seed. The same seed always gives the same cluster.
 func Draw(seed uint64) *Cluster {
 	c, d := &Cluster{seed: seed}, newDice(seed, "base")
-	for range oneOf(d, 0, 0, 1, 1, 1, 2, 2, 3) {
-		c.addGroup(d)
-	}
-	for range max(oneOf(d, 2, 2, 3, 4)-len(c.groups), 0) {
-		c.addNode(d)
-	}
-	for range oneOf(d, 1, 2, 2, 3) {
-		c.addQueue(d)
-	}
-	for range oneOf(d, 3, 4, 4, 5, 5) {
-		c.addWorkload(d, allKinds)
-	}
+	theme := drawTheme(newDice(seed, "theme"))
+	theme.drawBase(c, d)
 
 	// Most clusters have few features, so that a failure is easy to understand. Some have many, so that rare
 	// combinations occur.
 	probability := oneOf(d, 0.05, 0.06, 0.08, 0.12, 0.28)
 	for index, f := range features {
-		if d := newDice(seed, string(f.name)); d.chance(probability) {
+		if d := newDice(seed, string(f.name)); d.chance(max(probability, theme.favored[f.name])) {
 			for _, target := range c.drawTargets(d, f) {
 				c.uses = append(c.uses, use{index, f.name, target, d.rand.Uint64()})
 			}
@@ -130,6 +120,8 @@ func (c *Cluster) addWorkload(d dice, kinds []kind) {
 	switch w.kind {
 	case pod:
 		w.workers, w.gpus = 1, oneOf(d, 0, 1, 1, 2, 4)
+	case deployment:
+		w.priority = oneOf(d, w.priority, v1alpha1.PriorityClassTrain) // Its default class is not preemptible.
 	case job:
 		w.workers = oneOf(d, 2, 2, 3, 4)
 	case leaderWorkerSet:

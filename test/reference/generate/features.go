@@ -14,6 +14,7 @@ var features = []feature{
 	onWorkload("later-roles", laterRoles, mpiJob, jobSet, leaderWorkerSet),
 	onWorkload("multi-host-replicas", multiHostReplicas, rayCluster),
 	onWorkload("elastic-group", elasticGroup, job, rayCluster, pyTorchJob, jobSet),
+	onWorkload("awaited-elastic-role", awaitedElasticRole, mpiJob, jobSet),
 	onWorkload("several-elastic-groups", severalElasticGroups, rayCluster),
 	onWorkload("ray-autoscaler", rayAutoscaler, rayCluster),
 
@@ -37,17 +38,23 @@ var features = []feature{
 
 	// What happens to it.
 	onWorkload("disruption-budget", disruptionBudget, allKinds...),
+	onWorkload("non-preemptible", nonPreemptible, allKinds...),
 	onWorkload("scheduling-gates", schedulingGates, allKinds...),
 	onWorkload("resize-in-place", resizeInPlace, pod, rayCluster),
 	onWorkload("declared-runtime", declaredRuntime, allKinds...),
 	onWorkload("checkpoints", checkpoints, allKinds...),
 	onWorkload("other-scheduler", otherScheduler, rayCluster, job),
 	onWorkload("early-end", earlyEnd, gangKinds...), // An evicted Pod would be gone before its end.
+	onWorkload("finished-job", finishedJob, rayCluster),
+	onCluster("punctual-ends", punctualEnds),
 
 	// Queues.
 	onQueue("queue-limit", queueLimit),
 	onQueue("cpu-quota", cpuQuota),
+	onQueue("memory-quota", memoryQuota),
+	onQueue("reserve-after", reserveAfter),
 	onCluster("queue-hierarchy", queueHierarchy),
+	onQueue("minimum-runtime", minimumRuntime),
 
 	// Node groups.
 	onGroup("group-in-two-zones", groupInTwoZones),
@@ -63,6 +70,7 @@ var features = []feature{
 
 	// Policies that depend on the past.
 	onGroup("monthly-budget", monthlyBudget),
+	onGroup("budget-of-parent", budgetOfParent),
 	onWorkload("idle-policy", idlePolicy, rayCluster),
 	onCluster("time-based-fair-share", timeBasedFairShare),
 
@@ -83,7 +91,7 @@ var features = []feature{
 var (
 	kindsWithLeader = []kind{rayCluster, pyTorchJob, mpiJob, jobSet, leaderWorkerSet}
 	gangKinds       = append([]kind{job}, kindsWithLeader...)
-	allKinds        = append([]kind{pod}, gangKinds...)
+	allKinds        = append([]kind{pod, deployment}, gangKinds...)
 )
 
 // AllFeatures returns the features that the generator draws.

@@ -3,6 +3,7 @@ package generate
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -26,11 +27,14 @@ type gang struct {
 	workload
 	annotations map[string]string
 
-	leader       *role   // It is nil for a Pod and a Job.
+	leader       *role   // It is nil for a Pod, a Deployment and a Job.
 	workerGroups []*role // Only a RayCluster can have more than one.
 
-	staged      bool // One role is created only when the other one is ready.
-	autoscaling bool // Ray's autoscaler sets the replicas.
+	staged         bool // One role is created only when the other one is ready.
+	leaderIsLast   bool // The leader of a JobSet waits for the workers, and not the other way around.
+	nonPreemptible bool // A label says so, whatever the priority is.
+	ends           bool // An event ends the workload.
+	autoscaling    bool // Ray's autoscaler sets the replicas.
 
 	rayJob object // If a RayJob creates the RayCluster, this is the rest of the job's spec.
 
@@ -52,6 +56,7 @@ type role struct {
 func newGang(w workload) *gang {
 	g := &gang{workload: w, annotations: map[string]string{}, lastEvent: w.arrival}
 	g.workerGroups = []*role{newRole("worker", w.workers, w.cpus, w.gpus)}
+	g.worker().memoryGi = w.memoryGi
 	switch w.kind {
 	case rayCluster, mpiJob:
 		g.leader = newRole("leader", 1, 1, 0)
@@ -101,6 +106,9 @@ func (g *gang) manifest() object {
 	if g.priority != "" {
 		labels[v1alpha1.PriorityClassLabel] = g.priority
 	}
+	if g.nonPreemptible {
+		labels[v1alpha1.PreemptibilityLabel] = "non-preemptible"
+	}
 	annotations := maps.Clone(g.annotations)
 	var apiVersion string
 	var spec any
@@ -110,6 +118,8 @@ func (g *gang) manifest() object {
 		maps.Copy(labels, template.Labels)
 		maps.Copy(annotations, template.Annotations)
 		apiVersion, spec = "v1", template.Spec
+	case deployment:
+		apiVersion, spec = "apps/v1", object{"replicas": w.replicas, "selector": podsOf(g, w), "template": g.template(w)}
 	case job:
 		annotations[minMemberAnnotation] = strconv.Itoa(w.minimum)
 		apiVersion, spec = "batch/v1", g.jobSpec(w)
@@ -194,6 +204,9 @@ func (g *gang) pyTorchJobSpec() object {
 func (g *gang) mpiJobSpec() object {
 	w := g.worker()
 	spec := object{"mpiReplicaSpecs": object{"Launcher": g.replicaSpec(g.leader), "Worker": g.replicaSpec(w)}}
+	if w.minimum < w.replicas {
+		child(spec, "runPolicy", "schedulingPolicy")["minAvailable"] = 1 + w.minimum
+	}
 	if g.staged {
 		spec["launcherCreationPolicy"] = "WaitForWorkersReady"
 	}
@@ -202,14 +215,18 @@ func (g *gang) mpiJobSpec() object {
 
 func (g *gang) jobSetSpec() object {
 	var jobs []object
-	for _, r := range g.roles() {
+	roles := g.roles()
+	if g.leaderIsLast {
+		slices.Reverse(roles)
+	}
+	for _, r := range roles {
 		template := object{"spec": g.jobSpec(r)}
 		if r.minimum < r.replicas {
 			child(template, "metadata", "annotations")[minMemberAnnotation] = strconv.Itoa(r.minimum)
 		}
 		replicated := object{"name": r.name, "replicas": 1, "template": template}
-		if g.staged && r != g.leader {
-			replicated["dependsOn"] = []object{{"name": g.leader.name, "status": "Ready"}}
+		if g.staged && r != roles[0] {
+			replicated["dependsOn"] = []object{{"name": roles[0].name, "status": "Ready"}}
 		}
 		jobs = append(jobs, replicated)
 	}

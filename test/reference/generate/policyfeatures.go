@@ -20,6 +20,15 @@ func monthlyBudget(s *scene, _ *sceneGroup, d dice) bool {
 	return true
 }
 
+// budgetOfParent gives the parent queue a budget that its children spend within hours. It adds the parent if there is none.
+func budgetOfParent(s *scene, _ *sceneGroup, d dice) bool {
+	if s.queues[0]["parent"] == nil {
+		queueHierarchy(s, d)
+	}
+	s.topQueueOf(parentQueue)["maxMonthlyCost"] = oneOf(d, "1", "3", "10")
+	return true
+}
+
 // topQueueOf returns the parent of a leaf queue, or the queue itself if it has none.
 func (s *scene) topQueueOf(name string) object {
 	q, _ := find(s.queues, func(q object) bool { return nameOf(q) == name })

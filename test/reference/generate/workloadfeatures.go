@@ -54,6 +54,12 @@ func elasticGroup(_ *scene, g *gang, d dice) bool {
 	return true
 }
 
+// awaitedElasticRole creates the leader only when all workers are ready, although their minimum is lower.
+func awaitedElasticRole(s *scene, g *gang, d dice) bool {
+	g.staged, g.leaderIsLast = true, true
+	return elasticGroup(s, g, d)
+}
+
 // severalElasticGroups adds a worker group before or after the first one, often without GPUs as for Ray Data.
 func severalElasticGroups(_ *scene, g *gang, d dice) bool {
 	first, second := g.worker(), newRole("extra", 2, d.between(1, 3), oneOf(d, 0, 0, 1))
@@ -132,6 +138,11 @@ func disruptionBudget(s *scene, g *gang, d dice) bool {
 	return true
 }
 
+func nonPreemptible(_ *scene, g *gang, _ dice) bool {
+	g.nonPreemptible = true
+	return true
+}
+
 // declaredRuntime promises an end that the workload may keep or miss. That changes its place in the queue and its nodes, and
 // lets others reserve its capacity.
 func declaredRuntime(_ *scene, g *gang, d dice) bool {
@@ -162,8 +173,36 @@ func resizeInPlace(s *scene, g *gang, d dice) bool {
 
 // earlyEnd ends a workload while others still arrive. If it has not started by then, its user has given up.
 func earlyEnd(s *scene, g *gang, d dice) bool {
+	g.ends = true
 	s.at(g.nextEvent(d), "complete %s", g.ref())
 	return true
+}
+
+// finishedJob adds a RayJob that ends and keeps its cluster. It is a preemptible copy of the plain form of a workload.
+func finishedJob(s *scene, g *gang, d dice) bool {
+	done := newGang(g.workload)
+	done.name, done.priority, done.ends = "done-"+g.name, "", true
+	done.rayJob = object{"entrypoint": "python train.py", "submissionMode": "HTTPMode"}
+	s.gangs = append(s.gangs, done)
+	s.at(0, "create %s", done.name)
+	end := oneOf(d, time.Minute, 8*time.Minute)
+	s.at(end, "activity %s idle", done.ref())
+	s.at(end, "end-job %s Complete", done.ref())
+	return true
+}
+
+// punctualEnds lets the first gang and some others declare a runtime, and end when it has passed since their arrival.
+func punctualEnds(s *scene, d dice) (isApplied bool) {
+	for _, g := range s.gangs {
+		d := d.about(g.name)
+		runtime := oneOf(d, 30*time.Minute, 2*time.Hour, 6*time.Hour)
+		mayEnd := slices.Contains(gangKinds, g.kind) && !g.ends && g.lastEvent <= g.arrival+runtime
+		if mayEnd && (!isApplied || d.chance(0.3)) {
+			g.annotations["capmgr.io/expected-runtime"], g.ends, isApplied = formatDuration(runtime), true, true
+			s.at(g.arrival+runtime, "complete %s", g.ref())
+		}
+	}
+	return isApplied
 }
 
 // otherScheduler lets kube-scheduler have bound the first pods of a workload, or all of them.
