@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -148,16 +149,14 @@ func (fi *finder) evictsTooMany(before int) bool {
 func (fi *finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
 	before := len(fi.evictions)
 	fi.journal.Record(func() { fi.evictions = fi.evictions[:before] })
-	forPreemptor := explain.ForPreemptor(g, relocated)
-	for _, v := range victims {
-		reason := forPreemptor
-		switch {
-		case v.Idle:
-			reason = explain.BecauseIdle(g)
-		case v.IsUnused():
-			reason = explain.AfterFinishing(g)
+	var reason message.Text
+	var last snapshot.Ground
+	for k, v := range victims {
+		ground := fi.preemption.GroundOf(v, g, relocated)
+		if k == 0 || ground != last { // A large gang may have thousands of victims with the same reason.
+			reason, last = explain.ForPreemptor(g, ground), ground
 		}
-		fi.evictions = append(fi.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason})
+		fi.evictions = append(fi.evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason, Ground: ground})
 	}
 }
 

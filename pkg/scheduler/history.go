@@ -14,7 +14,7 @@ func (wr *writer) reportDisplacements() {
 		if e.Beneficiary == nil {
 			continue
 		}
-		displacement := snapshot.Displacement{Victim: e.Gang.Ref(), Beneficiary: e.Beneficiary.Ref(), At: wr.now}
+		displacement := snapshot.Displacement{Victim: e.Gang.Ref(), Beneficiary: e.Beneficiary.Ref(), At: wr.now, Ground: e.Ground}
 		for _, p := range e.Pods {
 			displacement.Pods = append(displacement.Pods, p.UID)
 		}

@@ -29,6 +29,7 @@ func (all *gangRecords) addDisplacements(displacements []snapshot.Displacement) 
 		all.update(d.Beneficiary.GangID(), func(r *gangRecord) { r.preempted.add(&r.saved.Preempted, d.Victim, d.At) })
 		all.update(d.Victim.GangID(), func(r *gangRecord) {
 			r.lostPods.add(&r.saved.LostPods, d.Beneficiary, d.At)
+			r.saved.LostPods.Ground = cmp.Or(r.saved.LostPods.Ground, d.Ground)
 			for _, uid := range d.Pods {
 				r.lostPods.pods[uid] = true
 			}
@@ -53,7 +54,9 @@ func (r *gangRecord) setRecentPreemptions(g *snapshot.Gang, isBefore func(time.T
 			*p, *details = snapshot.RecentPreemption{}, preemptionDetails{}
 		}
 	}
-	expire(&r.saved.LostPods, &r.lostPods)
+	if g.PreemptedFor == "" { // A gang that was stopped is told why until it runs again.
+		expire(&r.saved.LostPods, &r.lostPods)
+	}
 	expire(&r.saved.Preempted, &r.preempted)
 	if asked := r.lostPods.pods; asked != nil {
 		r.saved.LostPods.Pods = len(asked)

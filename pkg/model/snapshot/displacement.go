@@ -6,9 +6,26 @@ import "time"
 type Displacement struct {
 	Victim, Beneficiary ObjectRef
 	// Pods has the UIDs of the victim's pods.
-	Pods []string
-	At   time.Time
+	Pods   []string
+	At     time.Time
+	Ground Ground
 }
+
+// Ground says why a victim had to give way. It is empty if that is not known.
+type Ground string
+
+// These values are a part of the saved state.
+const (
+	HadFinished     Ground = "Finished"
+	WasIdle         Ground = "Idle"
+	FitsElsewhere   Ground = "FitsElsewhere"
+	LowerPriority   Ground = "LowerPriority"
+	OverGPUQuota    Ground = "OverGPUQuota"
+	OverOtherQuota  Ground = "OverOtherQuota" // Its queue was over its quota of CPUs or memory.
+	ParentOverQuota Ground = "ParentOverQuota"
+	QueueMissing    Ground = "QueueMissing"
+	BlockedGPUs     Ground = "BlockedGPUs" // It had no GPUs, and kept another queue from using its guaranteed ones.
+)
 
 // RecentPreemption is what one side of a preemption remembers of it, so that its status can mention it. No decision
 // depends on it. It is a part of the saved state.
@@ -20,4 +37,6 @@ type RecentPreemption struct {
 	// Pods counts the pods that a victim has given up.
 	Pods int       `json:"pods,omitempty"`
 	At   time.Time `json:"at"`
+	// Ground is why a victim had to give way to Other.
+	Ground Ground `json:"ground,omitempty"`
 }

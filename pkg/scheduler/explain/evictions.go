@@ -10,13 +10,28 @@ import (
 
 // The functions in this file complete the sentence "It is being evicted".
 
-// ForPreemptor names the gang that gets the capacity.
-func ForPreemptor(g *gang.Info, relocates bool) message.Text {
-	text := message.Format("for %s", withQueue(g))
-	if relocates {
-		return message.Format("%s, because its pods fit elsewhere", text)
+// ForPreemptor names the gang that gets the capacity, and says why the victim has to give way.
+func ForPreemptor(g *gang.Info, ground snapshot.Ground) message.Text {
+	switch ground {
+	case snapshot.HadFinished:
+		return message.Format("because it has finished and %s needs the capacity", withQueue(g))
+	case snapshot.WasIdle:
+		return message.Format("because its GPUs are idle and %s needs them", withQueue(g))
 	}
-	return text
+	return message.Format("for %s%s", withQueue(g), groundClauses[ground])
+}
+
+// groundClauses has the clauses that follow the name of a preemptor. An unknown ground has none.
+var groundClauses = map[snapshot.Ground]string{
+	snapshot.HadFinished:     ", because it had finished",
+	snapshot.WasIdle:         ", because its GPUs were idle",
+	snapshot.FitsElsewhere:   ", because its pods fit elsewhere",
+	snapshot.LowerPriority:   ", because it had a lower priority",
+	snapshot.OverGPUQuota:    ", because its own queue was over its GPU quota",
+	snapshot.OverOtherQuota:  ", because its own queue was over its quota of CPUs or memory",
+	snapshot.ParentOverQuota: ", because a parent of its own queue was over its quota",
+	snapshot.QueueMissing:    ", because its own queue did not exist",
+	snapshot.BlockedGPUs:     ", because it used no GPUs and kept another queue from using its GPU quota",
 }
 
 // withQueue names a gang and its queue. A reader who may not see the gang does not learn its queue either.
@@ -25,14 +40,9 @@ func withQueue(g *gang.Info) message.Text {
 	return message.Format("%s (queue %s)", name, message.QueueName(g.Queue)).Or(name)
 }
 
-// AfterFinishing names the gang that gets the GPUs of finished work.
-func AfterFinishing(g *gang.Info) message.Text {
-	return message.Format("because it has finished and %s needs the capacity", withQueue(g))
-}
-
 // ForReplacements names the gangs that start in the place of one below its minimum.
 func ForReplacements(started []facts.Result) message.Text {
-	text := ForPreemptor(started[0].Item.Gang, false)
+	text := ForPreemptor(started[0].Item.Gang, "")
 	if len(started) > 1 {
 		text = message.Format("%s and %s", text, plan.Count(len(started)-1, "other workload"))
 	}

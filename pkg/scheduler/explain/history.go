@@ -15,13 +15,21 @@ import (
 func addRecentPreemptions(g *gang.Info, s *plan.Status) {
 	switch p := g.LostPods; {
 	case p.Pods == 1:
-		s.Message = s.Message.Then("One of its pods was preempted for %s at %s", otherSideText(p), clock(p.At))
+		s.Message = s.Message.Then("One of its pods was preempted for %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	case p.Pods > 1:
-		s.Message = s.Message.Then("%d of its pods were preempted for %s at %s", p.Pods, otherSideText(p), clock(p.At))
+		s.Message = s.Message.Then("%d of its pods were preempted for %s at %s%s", p.Pods, otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	}
 	if p := g.Preempted; p.Other != "" {
 		s.Message = s.Message.Then("At %s, %s had to make room for it", clock(p.At), otherSideText(p))
 	}
+}
+
+// groundOfStop returns the clause that says why a gang was stopped. It is empty if only the ground for another preemptor is known.
+func groundOfStop(g *gang.Info) string {
+	if g.LostPods.Other != g.PreemptedFor {
+		return ""
+	}
+	return groundClauses[g.LostPods.Ground]
 }
 
 // otherSideText names the first workload on the other side of a preemption, and counts the rest.

@@ -127,11 +127,6 @@ func IdleTooLong(g *snapshot.Gang, policy snapshot.IdlePolicy) message.Text {
 	return message.Format("its GPUs have been idle for longer than the %s that %s allows", policy.After, message.Queue(g.Queue))
 }
 
-// BecauseIdle names the gang that gets the GPUs of idle work. It completes the sentence "It is being evicted".
-func BecauseIdle(g *gang.Info) message.Text {
-	return message.Format("because its GPUs are idle and %s needs them", withQueue(g))
-}
-
 // suspensionText says why a gang is suspended although no other gang needs its capacity.
 func suspensionText(s *snapshot.Snapshot, step plan.Suspend) message.Text {
 	g := s.Gang(step.Gang.GangID())

@@ -190,7 +190,7 @@ var ordinals = [maxPlaces + 1]string{
 func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
 	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // The usual advice to add nodes does not apply.
-		s.NextAction, s.Advice = plainSteps("It tries to preempt that workload then", "")
+		s.NextAction, s.Advice = x.afterProtection(o, g)
 		return
 	}
 	x.addPlace(o, g, place, s)
@@ -214,13 +214,13 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 			s.NextAction, s.ETA = message.Format("It fits within the limit when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
 		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
 			users[0].gang.ExpectedEnd.IsZero() {
-			s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(users[0].gang.Ref().Mention(), message.Text{}))
+			s.NextAction = followedBy(s.NextAction, endText(users[0].gang, message.Text{}))
 		}
 	case o.Result.Reason == plan.NoNodeFits:
 		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == placement.Full {
 			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
 				where := message.Format(" on node %s", message.NodeName(nearest.Nearest))
-				s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(g.Ref().Mention(), where))
+				s.NextAction = followedBy(s.NextAction, endText(g, where))
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package explain
 import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -14,7 +15,7 @@ type Phrases struct {
 
 // queuePhrases has the texts for the waiting gangs of one queue.
 type queuePhrases struct {
-	overShare message.Text
+	overShare [snapshot.NumDimensions]message.Text
 
 	places               [maxPlaces + 2]pair
 	borrower, withOthers pair
@@ -46,7 +47,10 @@ func (p *Phrases) of(name string) *queuePhrases {
 		if p.queues == nil {
 			p.queues = map[string]*queuePhrases{}
 		}
-		q = &queuePhrases{overShare: message.Format("That would put %s over its own quota and fair share", message.Queue(name))}
+		q = &queuePhrases{}
+		for d, resource := range [...]string{snapshot.GPU: "GPUs", snapshot.Memory: "memory", snapshot.CPU: "CPUs"} {
+			q.overShare[d] = message.Format("That would put %s over its own quota and fair share of %s", message.Queue(name), resource)
+		}
 		p.queues[name] = q
 	}
 	return q

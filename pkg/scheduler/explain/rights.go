@@ -42,7 +42,7 @@ func (x *Explainer) othersText(r *facts.Result) message.Text {
 		return text
 	}
 	if user := x.largestOn(full, r.Item.Gang); user != nil {
-		if p := x.protectionFrom(user, r.Item.Gang, full.Resource); p != unprotected {
+		if p := x.protectionOn(full, user, r.Item); p != unprotected {
 			return message.Format("It cannot preempt %s%s", user.Ref().Mention(), p.clause(1))
 		}
 	}
@@ -60,12 +60,14 @@ func (x *Explainer) borrowerText(item *queue.Item, resource snapshot.Dimension) 
 		}
 		fair, quota := own.Within(item.Request, mine.Parent)
 		users := x.usersOf(theirs)[resource]
-		if quota || len(users) == 0 || fair && resource.Of(theirs.Allocated) > resource.Of(theirs.Keeps) {
-			break // The shares do not protect that queue.
+		byQuota := quota || (item.Request.MilliGPU > 0 && own.Guarantees(item.Request, mine.Parent))
+		byFairShare := fair && resource.Of(theirs.Allocated) > resource.Of(theirs.Keeps)
+		if byQuota || byFairShare || len(users) == 0 {
+			break // The shares do not protect that queue as a whole.
 		}
 		why, phrases := message.Plain("That queue is within its fair share"), x.Phrases.of(own.Name)
 		if !fair {
-			why = phrases.overShare
+			why = phrases.overShare[own.BeyondShare(item.Request, mine.Parent)]
 		}
 		key := borrowerKey{theirs, resource}
 		if _, isKnown := x.borrowerTexts[key]; !isKnown { // Most waiting gangs name the same borrower.
@@ -110,6 +112,8 @@ const (
 	unprotected protection = iota
 	nonPreemptible
 	withinQuota
+	withinGPUQuota
+	beyondOwnShare
 	samePriority
 	higherPriority
 )
@@ -125,6 +129,10 @@ func (p protection) clause(workloads int) string {
 		return ", which " + is + " non-preemptible"
 	case withinQuota:
 		return ", whose queue does not exceed its quota"
+	case withinGPUQuota:
+		return ", whose queue does not exceed its GPU quota"
+	case beyondOwnShare:
+		return ", because the quota and fair share of its own queue give it no right to that capacity"
 	case samePriority:
 		return ", which " + has + " the same priority"
 	case higherPriority:
@@ -133,20 +141,33 @@ func (p protection) clause(workloads int) string {
 	return ""
 }
 
-// protectionFrom says why a running gang does not have to give a resource to gang g, judging only by priorities and quotas.
-func (x *Explainer) protectionFrom(user, g *gang.Info, resource snapshot.Dimension) protection {
+// protectionOn says why a running gang does not have to give an item what a node lacks, judging only by priorities and shares.
+func (x *Explainer) protectionOn(full *placement.Obstacle, user *gang.Info, item *queue.Item) protection {
+	if user.Queue == item.Gang.Queue || user.NonPreemptible || user.IsAbandoned() {
+		return protectionFrom(user, item.Gang)
+	}
+	team := x.Queues.ByName[user.Queue]
+	if team == nil || !preempt.SharesProtect(x.Queues, x.Snapshot.Now, user, item, full.Resource, x.Snapshot.Node(full.Nearest)) {
+		return unprotected
+	}
+	switch _, theirs := queue.Branches(x.Queues.ByName[item.Gang.Queue], team); {
+	case theirs == nil:
+		return unprotected
+	case full.Resource.Of(theirs.Allocated) <= theirs.Quota.Of(full.Resource):
+		return withinQuota
+	case user.Allocated.MilliGPU > 0 && !team.BorrowsGPUs(theirs.Parent):
+		return withinGPUQuota
+	}
+	return beyondOwnShare
+}
+
+// protectionFrom says why a running gang does not have to give way to gang g, judging only by priorities.
+func protectionFrom(user, g *gang.Info) protection {
 	switch {
 	case user == g:
 	case user.NonPreemptible:
 		return nonPreemptible
-	case user.Queue != g.Queue:
-		if x.Queues.ByName[user.Queue] == nil {
-			break
-		}
-		_, theirs := queue.Branches(x.Queues.ByName[g.Queue], x.Queues.ByName[user.Queue])
-		if theirs != nil && resource.Of(theirs.Allocated) <= theirs.Quota.Of(resource) {
-			return withinQuota
-		}
+	case user.IsAbandoned() || user.Queue != g.Queue:
 	case user.Priority == g.Priority:
 		return samePriority
 	case user.Priority > g.Priority:
@@ -194,7 +215,7 @@ func (x *Explainer) protectedText(p *preempt.Protection) message.Text {
 	if p.TooLarge {
 		return message.Format("%s, because that would stop more than %d times the GPUs that this workload needs", text, preempt.MaxDisruption)
 	}
-	if !p.Until.IsZero() {
+	if !p.Until.IsZero() && !p.TimesOut() { // A PodDisruptionBudget may allow the eviction at any time.
 		text = message.Format("%s before %s", text, x.clock(p.Until))
 	}
 	if p.QueueError {
@@ -208,7 +229,28 @@ func (x *Explainer) protectedText(p *preempt.Protection) message.Text {
 			return message.Format("%s, because %s", text, EvictionBlocked(pod))
 		}
 	}
-	return message.Format("%s, because %s allows %s", text, budgetText(p.Pods[0]), plan.Count(p.Pods[0].DisruptionsAllowed, "disruption"))
+	pod := p.Pods[max(0, slices.IndexFunc(p.Pods, func(pod *snapshot.Pod) bool { return pod.DisruptionBudget != "" }))]
+	return message.Format("%s, because %s allows %s", text, budgetText(pod), plan.Count(pod.DisruptionsAllowed, "disruption"))
+}
+
+// afterProtection says what happens when the protection of a victim ends. The outcome may belong to a gang that is equal to g.
+func (x *Explainer) afterProtection(o *facts.Outcome, g *gang.Info) (next, advice message.Text) {
+	p := o.Result.Protected
+	if !p.TimesOut() {
+		return plainSteps("It tries to preempt that workload then", "")
+	}
+	until := p.Until.Add(max(0, g.WaitingSince().Sub(o.WaitingSince()))) // Each gang has its own timeout.
+	next = message.Format("It preempts as soon as the budget allows it, and overrides the budget at %s (disruptionBudgetTimeout)", x.clock(until))
+	return next, message.Plain("To start sooner, ask the owner of that workload to relax its PodDisruptionBudget")
+}
+
+// endText is a sentence about a workload in the way that has no expected end. where is appended to its name, and may be empty.
+func endText(g *gang.Info, where message.Text) message.Text {
+	if g.End == nil {
+		return plan.UnknownEndOf(g.Ref().Mention(), where)
+	}
+	return message.Format("the pods of %s%s remain although it has finished", g.Ref().Mention(), where.Optional()).
+		Or(message.Plain("the pods of another workload remain although it has finished"))
 }
 
 // EvictionBlocked says why the API server would refuse to evict a pod.
@@ -225,8 +267,8 @@ func budgetText(p *snapshot.Pod) message.Text {
 
 // terminatingText names the gangs whose pods have to terminate before others can start in their place.
 func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Text {
-	var names []message.Text
-	nodes, named := map[*snapshot.Node]bool{}, map[*gang.Info]bool{}
+	var gangs []*gang.Info
+	nodes, pods, total := map[*snapshot.Node]bool{}, map[*gang.Info]int{}, 0
 	for _, c := range placed {
 		if nodes[c.Node] {
 			continue
@@ -234,25 +276,32 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Tex
 		nodes[c.Node] = true
 		for _, p := range c.Node.Pods {
 			g := x.Gangs[p.Gang]
-			if g == nil || !p.GoesSoon() || named[g] {
+			if g == nil || !p.GoesSoon() {
 				continue
 			}
-			name := g.Ref().Mention()
-			if g.Kind != "Pod" {
-				name = message.Format("pods of %s", name)
+			if pods[g] == 0 {
+				gangs = append(gangs, g)
 			}
-			named[g], names = true, append(names, name)
+			pods[g]++
+			total++
 		}
 	}
-	switch len(names) {
+	podsOf := func(g *gang.Info) message.Text {
+		if g.IsSinglePod() {
+			return g.Ref().Mention()
+		}
+		return message.Format("%s of %s", plan.Count(pods[g], "pod"), g.Ref().Mention())
+	}
+	var who message.Text
+	switch len(gangs) {
 	case 0:
 		return message.Plain("it is waiting for terminating pods on " + plan.Count(len(nodes), "node"))
 	case 1:
-		return message.Format("it is waiting for %s to terminate", names[0])
+		return message.Format("it is waiting for %s to terminate", podsOf(gangs[0]))
+	case 2:
+		who = message.List(podsOf(gangs[0]), podsOf(gangs[1]))
+	default:
+		who = message.Format("%s and %d pods of %d other workloads", podsOf(gangs[0]), total-pods[gangs[0]], len(gangs)-1)
 	}
-	who := message.List(names...)
-	if len(names) > 2 {
-		who = message.Format("%s and %d other workloads", names[0], len(names)-1)
-	}
-	return message.Format("it is waiting for %s to terminate", who.Or(message.Format("pods of %d other workloads", len(names))))
+	return message.Format("it is waiting for %s to terminate", who.Or(message.Format("%d pods of %d other workloads", total, len(gangs))))
 }

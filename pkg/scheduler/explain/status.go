@@ -72,12 +72,6 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		t = x.textsOf(o.Gang, r)
 		x.resultTexts[o] = t
 	}
-	if later := g.WaitingSince().Sub(o.WaitingSince()); later > 0 && r.Protected.TimesOut() { // Each of the equal gangs has its own timeout.
-		own := *r
-		own.Protected = new(*r.Protected)
-		own.Protected.Until = r.Protected.Until.Add(later)
-		t = x.textsOf(o.Gang, &own)
-	}
 	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
 	s.Obstacle = r.Obstacle()
 	place := maxPlaces + 1
@@ -115,7 +109,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	}
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
-		s.Message = s.Message.Then("It was preempted for %s", s.PreemptedFor)
+		s.Message = s.Message.Then("It was preempted for %s%s", s.PreemptedFor, groundOfStop(g))
 	}
 	return s
 }

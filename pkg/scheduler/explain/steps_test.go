@@ -22,8 +22,8 @@ func TestReasonsOfSteps(t *testing.T) {
 		got  message.Text
 		want string
 	}{
-		{ForPreemptor(f.other, false), "for job/vision/serve (queue team-b)"},
-		{ForPreemptor(f.other, true), "for job/vision/serve (queue team-b), because its pods fit elsewhere"},
+		{ForPreemptor(f.other, ""), "for job/vision/serve (queue team-b)"},
+		{ForPreemptor(f.other, snapshot.FitsElsewhere), "for job/vision/serve (queue team-b), because its pods fit elsewhere"},
 		{
 			ForReplacements([]facts.Result{{Item: &queue.Item{Gang: f.other}}}),
 			"for job/vision/serve (queue team-b), because it runs below its minimum, and there is no capacity for the rest",

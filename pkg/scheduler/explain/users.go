@@ -97,8 +97,8 @@ func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 		}
 		uses = append(uses, message.Format("%s for %s", amountText(plan.FactUseOfGang, key, l.Resource, u.used), name))
 		p := unprotected
-		if !l.Quota && (u.gang.Queue == g.Queue || u.gang.NonPreemptible) {
-			p = x.protectionFrom(u.gang, g, l.Resource)
+		if !l.Quota {
+			p = protectionFrom(u.gang, g)
 		}
 		protections = append(protections, p)
 	}

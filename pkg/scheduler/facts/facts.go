@@ -188,6 +188,7 @@ type Eviction struct {
 	Relocates   bool         // Relocates is true if the pods fit elsewhere.
 	Interrupted bool         // Interrupted is true if their instance will be interrupted.
 	Reason      message.Text // Reason completes the sentence "It is being evicted".
+	Ground      snapshot.Ground
 
 	// Successors has the pods that stand in for a gang that restarts. Their nodes are the destinations of the eviction.
 	Successors []*snapshot.Pod

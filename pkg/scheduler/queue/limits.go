@@ -87,6 +87,16 @@ func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota
 	return fair, quota
 }
 
+// BeyondShare returns the first resource that keeps Within from reporting a fair share, or NumDimensions if there is none.
+func (q *Queue) BeyondShare(request snapshot.Resources, ancestor *Queue) snapshot.Dimension {
+	for d := range snapshot.NumDimensions {
+		if fair, _ := q.Within(d.Only(request), ancestor); !fair {
+			return d
+		}
+	}
+	return snapshot.NumDimensions
+}
+
 // Guarantees reports whether the quotas of a queue, and of the queues above it up to but not including ancestor, cover a request. For a
 // request with GPUs, only the GPU quotas count.
 func (q *Queue) Guarantees(request snapshot.Resources, ancestor *Queue) bool {

@@ -1,0 +1,55 @@
+package preempt
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// This file tells the statuses why a gang has to give way, or why it does not.
+
+// GroundOf returns why a victim that has been chosen has to give way to a gang.
+func (c Cluster) GroundOf(v *Victim, g *gang.Info, isMoved bool) snapshot.Ground {
+	team := c.Queues.ByName[v.Gang.Queue]
+	switch {
+	case isMoved:
+		return snapshot.FitsElsewhere
+	case v.Idle:
+		return snapshot.WasIdle
+	case v.IsUnused():
+		return snapshot.HadFinished
+	case v.Gang.Queue == g.Queue:
+		return snapshot.LowerPriority
+	case team == nil:
+		return snapshot.QueueMissing
+	}
+	// A queue may have gone above its quota only through what this decision has given to it.
+	wasOver := func(q *queue.Queue, r snapshot.Resources) bool {
+		return q != nil && q.Quota.Exceeded(q.Allocated.Add(q.Leaving), r) != snapshot.NumDimensions
+	}
+	_, branch := queue.Branches(c.Queues.Of(g.Queue), team)
+	switch gpus := snapshot.GPU.Only(v.Gang.Allocated); {
+	case wasOver(team, gpus):
+		return snapshot.OverGPUQuota
+	case wasOver(branch, gpus):
+		return snapshot.ParentOverQuota
+	case wasOver(team, v.Request):
+		return snapshot.OverOtherQuota
+	case wasOver(branch, v.Request):
+		return snapshot.ParentOverQuota
+	case !hasGPUs(v.Gang):
+		return snapshot.BlockedGPUs
+	}
+	return ""
+}
+
+// SharesProtect reports whether quotas and fair shares keep an item from taking a resource on a node from a gang of another queue.
+func SharesProtect(queues *queue.Tree, now time.Time, user *gang.Info, item *queue.Item, resource snapshot.Dimension, n *snapshot.Node) bool {
+	c := Cluster{Now: now, Queues: queues, Victims: &Index{}, RequeueAt: func(time.Time) {}}
+	s := c.newSearch(Preemptor{Gang: item.Gang, Request: item.Request})
+	contested := resource.Only(item.Request)
+	contested.MilliGPU = item.Request.MilliGPU
+	return !s.mayReclaim(&Victim{Gang: user, Whole: true, Request: user.Allocated}, contest{contested, n.Allocatable.MilliGPU > 0})
+}
