@@ -145,6 +145,9 @@ func (f *fleet) unheldShare(m *machine, hasGPUs bool) share {
 	if note.buyer != (owner{}) {
 		m.lastUser = note.buyer.Account
 	}
+	if m.lastUser == (Account{}) && g != nil && m.node != nil { // The purchase may have ended before the node registered.
+		m.lastUser.Queue = cmp.Or(g.Instance(m.node.InstanceID), &snapshot.Instance{}).Queue
+	}
 	last := owner{Account: m.lastUser}
 	switch {
 	case note.isReleased:

@@ -153,3 +153,13 @@ func TestPodsOfAJobRestartTogether(t *testing.T) {
 		t.Errorf("got the workload %+v", w)
 	}
 }
+
+func TestBuyerPaysForANodeThatNobodyUses(t *testing.T) {
+	c := newCluster(t)
+	c.launch("n")
+	c.group.Instance("n").Queue = "a"
+	c.pass(15 * time.Minute)
+	c.addNode("n")
+	c.pass(time.Hour)
+	expect(t, c.Ledger(), map[string]hours{"a": {Booting: 1, ScaleDown: 4}})
+}

@@ -188,7 +188,7 @@ func requestsOn(s *snapshot.Snapshot, n *snapshot.Node, gpus int64) (held, cpus 
 		if p.BelongsToNode {
 			continue
 		}
-		var queue string
+		queue := p.Object.Labels[v1alpha1.QueueLabel]
 		if g := s.Gang(p.Gang); g != nil {
 			queue = g.Queue
 		}
