@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"cmp"
+
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -92,11 +94,19 @@ func (p price) marks(r rate) (m Marks) {
 	return m
 }
 
+func (p *price) setFrom(n *snapshot.Node) {
+	p.hourly, p.isAssumed, p.isUnknown = n.Price, n.PriceAssumed, false
+}
+
 const spot = "spot"
 
 func (f *fleet) priceOf(m *machine) price {
 	if g := f.groupOf(m); g != nil {
-		return f.groupPrices[g.Name]
+		p := f.groupPrices[g.Name]
+		if billing.HasOwnPrice(g, m.node) {
+			p.setFrom(m.node)
+		}
+		return p
 	}
 	if m.node.Object == nil {
 		return price{isUnknown: true}
@@ -104,6 +114,9 @@ func (f *fleet) priceOf(m *machine) price {
 	node := m.node.Object.Labels
 	entry, found := f.configuredPrice(node)
 	p := price{hourly: snapshot.Dollars(entry.HourlyPrice.Micros()), isUnknown: !found, isAssumed: entry.Assumed}
+	if m.node.Price > 0 {
+		p.setFrom(m.node)
+	}
 	if node["karpenter.sh/capacity-type"] == spot || node["eks.amazonaws.com/capacityType"] == "SPOT" {
 		p.isSpot, p.onDemand = true, f.onDemandPrice(node[corev1.LabelInstanceTypeStable])
 	}
@@ -111,9 +124,9 @@ func (f *fleet) priceOf(m *machine) price {
 }
 
 func (f *fleet) priceOfGroup(g *snapshot.NodeGroup) price {
-	p := price{hourly: g.NodeCost(false).Billed, isUnknown: g.PriceUnknown, isSpot: g.CapacityType == spot}
+	p := price{hourly: g.NodeCost(false).Billed, isUnknown: g.PriceUnknown, isAssumed: g.PriceAssumed, isSpot: g.CapacityType == spot}
 	if p.isSpot {
-		p.onDemand = f.onDemandPrice(g.InstanceType)
+		p.onDemand = cmp.Or(g.OnDemandPrice, f.onDemandPrice(g.InstanceType))
 	}
 	return p
 }

@@ -34,6 +34,17 @@ func TestMarks(t *testing.T) {
 		"no measurement":        {before: func(c *cluster) { c.gangs["job"].Members[0].GPUsInUse = false }, want: Marks{Unmeasured: all}},
 		"unknown discount":      {before: func(c *cluster) { c.group.CapacityType = "spot" }, want: Marks{Spot: all, SpotUncompared: all}},
 		"Spot interruption":     {onSpot, func(c *cluster) { c.removeNode("n") }, Marks{Spot: all, SpotDiscount: 6e6, SpotLoss: 2.5e6}},
+		"assumed for a group":   {before: func(c *cluster) { c.group.PriceAssumed = true }, want: Marks{AssumedPrice: all}},
+		"published price": {before: func(c *cluster) {
+			outside(listed)(c)
+			c.nodes["n"].Price = dollar
+		}},
+		"Spot price of the zone": {
+			before: func(c *cluster) {
+				c.group.CapacityType, c.group.OnDemandPrice, c.nodes["n"].Price = "spot", 8*dollar, 3*dollar
+			},
+			want: Marks{Spot: all, SpotDiscount: 5e6},
+		},
 		"utilization": {
 			before: func(c *cluster) {
 				c.gangs["job"].Members[0].GPUUtilization = snapshot.Utilization{Measured: true, Percent: 25}

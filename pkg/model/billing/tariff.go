@@ -37,10 +37,16 @@ func (t *Tariff) BillIn(g *snapshot.NodeGroup, n *snapshot.Node) Bill {
 			b.MilliGPU = max(d.physical(), b.MilliGPU)
 		}
 	}
-	if g != nil {
+	if g != nil && !HasOwnPrice(g, n) {
 		b.Hourly = g.NodeCost(false).Billed
 	}
 	return b
+}
+
+// HasOwnPrice reports whether the price of a node, which may be nil, applies instead of the price of its group. While the cloud cannot
+// be read, a node does not know its group, and has only the price of a node outside the groups.
+func HasOwnPrice(g *snapshot.NodeGroup, n *snapshot.Node) bool {
+	return n != nil && n.Price > 0 && n.Group == g.Name
 }
 
 // staysAnyway reports whether a node would also be billed without its pods. Outside the node groups, only Karpenter's nodes are known to
