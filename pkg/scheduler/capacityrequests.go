@@ -3,6 +3,7 @@ package scheduler
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -32,6 +33,9 @@ func (rq *requests) settleRequests() (complete []*snapshot.CapacityRequest) {
 		progress := scaling.ProgressOf(rq.snapshot, b)
 		g := rq.gangs[b.Gang]
 		rq.buyers[b.Gang] = true
+		if !progress.Complete() {
+			rq.requeueAt(progress.Deadline.Add(time.Second)) // Nodes that never join cause no event.
+		}
 		switch blocked := rq.neverStarts(b, g, progress); {
 		case g == nil && !b.Warm:
 			rq.updateRequest(b, plan.RequestReleased, facts.GangGone, nil)
