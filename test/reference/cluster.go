@@ -140,6 +140,7 @@ func (j *Judge) read() (*cluster, error) {
 		return nil, err
 	}
 	c.readPods()
+	c.countSuccesses()
 	c.finished = only(c.running, c.isLeftOver)
 	for _, g := range c.gangs {
 		c.setPriority(g)
@@ -255,7 +256,6 @@ func (c *cluster) node(name string) *node {
 
 func (c *cluster) readPods() {
 	for _, object := range c.world.Pods() {
-		c.countSuccess(object)
 		// The search counts a shared GPU through the pods that use it, so the holder pod is skipped. Once these pods are gone, the holder
 		// is about to be deleted, and counts as terminating.
 		isHolder := object.Namespace == c.world.Config.LeaderElection.Namespace
@@ -298,12 +298,11 @@ func hasEnded(p *corev1.Pod) bool {
 	return p.Status.Phase == corev1.PodSucceeded || p.Status.Phase == corev1.PodFailed
 }
 
-func (c *cluster) countSuccess(p *corev1.Pod) {
-	if p.Status.Phase != corev1.PodSucceeded {
-		return
-	}
-	if r := c.roleOf(p); r != nil {
-		r.succeeded++
+func (c *cluster) countSuccesses() {
+	for _, p := range c.history.succeeded {
+		if r := c.roleOf(p); r != nil {
+			r.succeeded++
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 const (
@@ -140,7 +141,8 @@ func (c *cluster) isOpenTo(p *pod, n *node) bool { return !n.booting && !c.mayBe
 func (d *decision) checkTakeovers() {
 	for _, a := range d.bound {
 		g := a.pod.role.gang
-		if a.node == nil || a.pod.needs.gpu == 0 || !d.couldBeTerminated(a.node) || d.mayHaveClaim(g) {
+		isUnderWay := d.history.prepared[g.key()] || d.wasMoved(g) || (len(g.running()) > 0 && len(g.missing()) > 0)
+		if a.node == nil || a.pod.needs.gpu == 0 || isUnderWay || !d.isVacant(a.node) {
 			continue
 		}
 		isShared := slices.ContainsFunc(d.bound, func(o assignment) bool { return o.node == a.node && o.pod.role.gang != g })
@@ -154,6 +156,16 @@ func (d *decision) checkTakeovers() {
 			}
 		}
 	}
+}
+
+// isVacant reports whether a billed node is empty, and is kept neither for its node group nor for a gang that has bought it.
+func (d *decision) isVacant(n *node) bool {
+	if !n.isBilled() || !d.isEmpty(n) || n.isProtected() || d.minNodes(n.group) > 0 {
+		return false
+	}
+	s := d.world.Decided()
+	return !slices.ContainsFunc(d.terminatingPods, func(p *pod) bool { return p.node == n }) &&
+		!slices.ContainsFunc(s.Gangs, func(g *snapshot.Gang) bool { return hasBought(s, g, n) })
 }
 
 // exceedsWith reports whether one more node exceeds a queue's limits, even if the queue pays only for the GPUs that it uses elsewhere.

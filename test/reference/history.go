@@ -5,6 +5,9 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -21,6 +24,9 @@ type history struct {
 	held map[string]bool
 	// reservations has the latest reservation of each gang that still waits for it.
 	reservations map[string]plan.Reservation
+
+	// succeeded has the pods that have succeeded. They still count for their workload after they were deleted with their node.
+	succeeded map[types.UID]*corev1.Pod
 
 	// hasFailed has the node groups that have ever refused a launch, delivered useless nodes, or lost a Spot instance.
 	hasFailed map[string]bool
@@ -46,10 +52,18 @@ func (j *Judge) past() *history {
 		j.history = &history{
 			hasLostPods: map[string]bool{}, held: map[string]bool{}, reservations: map[string]plan.Reservation{},
 			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
-			lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
+			succeeded: map[types.UID]*corev1.Pod{}, lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
 		}
 	}
 	return j.history
+}
+
+func (h *history) noteSuccesses(pods []*corev1.Pod) {
+	for _, p := range pods {
+		if p.Status.Phase == corev1.PodSucceeded {
+			h.succeeded[p.UID] = p
+		}
+	}
 }
 
 // noteFailures must be called before a plan is judged, because the plan already reacts to these failures.

@@ -160,6 +160,7 @@ func reasonOf(s *plan.Status) string { return s.Gang.String() + " " + string(s.R
 func (j *Judge) CheckPlan(p *plan.Plan) error {
 	j.noteClasses()
 	j.past().noteFailures(j.World.Decided(), p)
+	j.past().noteSuccesses(j.World.Pods())
 	defer j.past().notePlan(p)
 	isJudged := j.HasSlip && len(p.Steps) > 0
 	for _, step := range p.Steps {

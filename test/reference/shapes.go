@@ -199,21 +199,28 @@ func (c *cluster) readRayCluster(owner store.Object, rc *rayv1.RayCluster) *gang
 	c.addRole(g, rc, "headgroup", *head, 1, 1)
 
 	// While capmgr sets the replicas, an annotation preserves the number that the user or Ray's autoscaler wants.
-	preserved := map[string]string{}
-	for entry := range strings.SplitSeq(rc.Annotations["capmgr.io/desired-replicas"], ",") {
-		group, replicas, _ := strings.Cut(entry, "=")
-		preserved[group] = replicas
-	}
+	preserved, overridden := byGroup(rc.Annotations["capmgr.io/desired-replicas"]), byGroup(rc.Annotations["capmgr.io/min-replicas"])
 	for _, w := range rc.Spec.WorkerGroupSpecs {
 		hosts, minimum := max(1, int(w.NumOfHosts)), int(ptr.Deref(w.MinReplicas, 0))
 		desired := max(minimum, number(preserved[w.GroupName], int(ptr.Deref(w.Replicas, 0))))
 		if minimum == 0 && !ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) {
 			minimum = desired
 		}
+		minimum = number(overridden[w.GroupName], minimum)
 		r := c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts)
 		r.unit, r.maximum = hosts, int(ptr.Deref(w.MaxReplicas, 0))*hosts
 	}
 	return g
+}
+
+// byGroup reads an annotation of the form "a=1,b=2".
+func byGroup(annotation string) map[string]string {
+	values := map[string]string{}
+	for entry := range strings.SplitSeq(annotation, ",") {
+		group, value, _ := strings.Cut(entry, "=")
+		values[group] = value
+	}
+	return values
 }
 
 // operatorSpec has the relevant fields of all workload kinds that have no Go type.
