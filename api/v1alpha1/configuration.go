@@ -188,7 +188,8 @@ type ClusterLimits struct {
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
 	// MaxSparePercent is the maximum percentage of the hourly cost that may be spent on spare GPUs at any time. Unless
 	// the cluster has a CapacityBuffer, capmgr keeps a few GPUs free while new workloads keep arriving. Set it to 0 to
-	// keep no spare GPUs. Default: 20.
+	// keep no spare GPUs. Default: capmgr buys at most one spare GPU for every 10 GPUs beyond the first 20, within 20
+	// percent of the cost, and also keeps some idle nodes for up to 5 more minutes.
 	MaxSparePercent *int32 `json:"maxSparePercent,omitempty"`
 }
 

@@ -2,9 +2,12 @@ package scaling
 
 import (
 	"math"
+	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // spareInterval is how often spare capacity shrinks when nothing else happens.
@@ -15,6 +18,14 @@ const demandMemory = 20 * time.Minute
 
 // maxCoveredGPUs is the largest gang that spare GPUs are meant for. Larger ones are so rare that they may wait for a boot.
 const maxCoveredGPUs = 16
+
+// maxIdleExtension is how much longer an idle node may be kept for expected demand. Together with the default idle time, it equals the
+// default of Cluster Autoscaler, so keeping nodes costs no more than it does there.
+const maxIdleExtension = 5 * time.Minute
+
+// keepFactor is how many times the size of a buffer is worth keeping on idle nodes. Unlike a new spare node, such a node needs no boot,
+// has the image already, and is paid for only a few minutes.
+const keepFactor = 1.5
 
 // BufferSize returns the number of pods for which a CapacityBuffer keeps capacity. It also returns when to ask again, or zero if the size
 // does not shrink over time.
@@ -27,6 +38,16 @@ func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 	if b.SpareFactor == 0 {
 		return group.Desired, next
 	}
+	pods = min(b.MaxPods, int(math.Round(m.podsInDemand(b))))
+	if pods <= group.Desired {
+		return group.Desired, next
+	}
+	return pods, now.Truncate(spareInterval).Add(spareInterval)
+}
+
+// podsInDemand returns the size that recent demand calls for, without the buffer's limits.
+func (m *Market) podsInDemand(b snapshot.Buffer) float64 {
+	group, now := b.Groups[0], m.Snapshot.Now
 	var boot time.Duration
 	for _, o := range m.Offers {
 		if o.Template != nil && m.Nodes.Suits(group.Template, o.Template) {
@@ -42,11 +63,46 @@ func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 		variance += gpus * together * math.Exp(-float64(max(0, now.Sub(s.At)))/float64(demandMemory))
 	}
 	spare := b.SpareFactor * math.Sqrt(variance*float64(boot)/float64(demandMemory))
-	pods = min(b.MaxPods, int(math.Round(spare*1000/float64(group.Request.MilliGPU))))
-	if pods <= group.Desired {
-		return group.Desired, next
+	return spare * 1000 / float64(group.Request.MilliGPU)
+}
+
+// KeepIdleNodes places further pods of a buffer, which already has capacity for some, on nodes that have only just become idle. It buys
+// nothing. It returns how many pods it has placed, and when the first node can no longer be kept.
+func (m *Market) KeepIdleNodes(b snapshot.Buffer, has int) (placed int, next time.Time) {
+	now := m.Snapshot.Now
+	isAtStake := func(n *snapshot.Node) bool {
+		from, until := m.idleExtension(n)
+		return !now.Before(from) && now.Before(until)
 	}
-	return pods, now.Truncate(spareInterval).Add(spareInterval)
+	if !b.KeepsIdleNodes || m.Limits.budgets.Spent(b.Queue) != nil || !slices.ContainsFunc(m.Nodes.Notable, isAtStake) {
+		return 0, next
+	}
+	search := placement.Search{Gang: gang.New(b.Gang), Accept: func(n *placement.Node) bool {
+		_, until := m.idleExtension(n.Node)
+		return n.RunsAnyway() || now.Before(until)
+	}}
+	for range int(math.Ceil(keepFactor*m.podsInDemand(b))) - has {
+		pod := new(*b.Groups[0].Template)
+		if fits, err := m.Nodes.Place([]*snapshot.Pod{pod}, search); !fits || err != nil {
+			break
+		}
+		placed++
+		if _, until := m.idleExtension(m.Nodes.NodeOf(pod).Node); now.Before(until) {
+			next = earliest(next, until)
+		}
+	}
+	return placed, next
+}
+
+// idleExtension returns the time after its idle time in which a node may still be kept. Both times are zero if the node is not idle. A
+// short idle time is at most doubled, because the administrator who has chosen it wants nodes to go quickly.
+func (m *Market) idleExtension(n *snapshot.Node) (from, until time.Time) {
+	g := m.Snapshot.NodeGroup(n.Group)
+	if g == nil || n.IdleSince.IsZero() {
+		return from, until
+	}
+	from = n.IdleSince.Add(g.ScaleDownAfterIdle)
+	return from, from.Add(min(g.ScaleDownAfterIdle, maxIdleExtension))
 }
 
 // HourlyCostSince returns the hourly price of the nodes that are kept running only by the latest placements. first is the index of the

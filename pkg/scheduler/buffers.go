@@ -21,6 +21,7 @@ func (fl *fleet) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.S
 	}
 	pods, changes := fl.podsOfBuffer(buffer), len(fl.nodes.Changes)
 	if len(pods) == 0 {
+		fl.keepIdleNodes(buffer, &s, changes)
 		return s, nil
 	}
 	if spent := fl.budgets.Spent(b.Queue); spent != nil { // The buffer's nodes would be charged to the queue.
@@ -58,11 +59,19 @@ func (fl *fleet) fillBuffer(buffer snapshot.Buffer) (plan.BufferStatus, []plan.S
 		}
 		s.Reason, s.Message = r.Reason, fl.explainer.Text(&r)
 	}
-	s.HourlyCost = fl.market.HourlyCostSince(changes)
+	fl.keepIdleNodes(buffer, &s, changes)
 	if fl.isTruncated() {
 		return s, nil
 	}
 	return s, purchase.Steps()
+}
+
+// keepIdleNodes adds the idle nodes that are worth keeping to a buffer, and completes its status. first is the index of the buffer's first
+// placement.
+func (fl *fleet) keepIdleNodes(buffer snapshot.Buffer, s *plan.BufferStatus, first int) {
+	kept, next := fl.market.KeepIdleNodes(buffer, s.Free)
+	fl.requeueAt(next)
+	s.Pods, s.Free, s.HourlyCost = s.Pods+kept, s.Free+kept, fl.market.HourlyCostSince(first)
 }
 
 // mayBuyFor reports whether new nodes may be bought for a buffer. If not, the buffer can only keep idle nodes.

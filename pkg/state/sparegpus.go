@@ -19,6 +19,11 @@ const (
 	// more will follow.
 	minBusyMinutes = 4
 	spareName      = "spare-gpus"
+
+	// The fluctuations of demand grow more slowly than a cluster, so the smaller the cluster, the larger the share of its bill that spare
+	// GPUs would take. Unless the administrator has chosen a share, one may be bought for every gpusPerSpare GPUs beyond smallClusterGPUs.
+	// The first one then adds a thirtieth to the bill while it is kept.
+	smallClusterGPUs, gpusPerSpare = 20, 10
 )
 
 // keepsSpareGPUs reports whether the default buffer applies.
@@ -49,13 +54,14 @@ func (b *bufferBuilder) addSpareGPUs(starts *recentStarts) {
 			gpus += g.Template.Allocatable.MilliGPU * int64(len(g.Instances))
 		}
 	}
-	most := min(maxBufferPods, int(gpus*percent/100/typical.request.MilliGPU))
-	if most == 0 {
-		return
+	allowed, isAutomatic := gpus*percent/100, b.config.Limits.MaxSparePercent == nil
+	if isAutomatic {
+		allowed = max(0, gpus-smallClusterGPUs*1000) / gpusPerSpare
 	}
+	most := min(maxBufferPods, int(allowed/typical.request.MilliGPU))
 	g := b.gangOfBuffer(typical.first.Namespace, spareName, spareName, typical.queue)
 	b.setPods(g, standInFor(typical.first.Object), 0)
-	b.snapshot.Buffers = []snapshot.Buffer{{Gang: g, SpareFactor: spareFactor, MaxPods: most, MaxPercent: percent}}
+	b.snapshot.Buffers = []snapshot.Buffer{{Gang: g, SpareFactor: spareFactor, MaxPods: most, MaxPercent: percent, KeepsIdleNodes: isAutomatic}}
 }
 
 // standInFor returns a pod that needs the same kind of node as p, but has none of its volumes, ports or requirements on other pods.
