@@ -18,7 +18,11 @@ import (
 // Validate returns all errors in a configuration whose defaults are already set. The Detail of each error says what is
 // wrong and how to fix it.
 func Validate(c *CapacityManagerConfiguration) field.ErrorList {
-	v := &validator{config: c}
+	v := &validator{config: c, groups: map[string]*NodeGroup{}}
+	if n := len(c.NodeGroups); n > maxNodeGroups {
+		v.invalid(field.NewPath("nodeGroups"), n, "must have at most %d entries; got %d; remove the node groups that no queue uses", maxNodeGroups, n)
+		return v.errs
+	}
 	v.constant(field.NewPath("apiVersion"), c.APIVersion, ConfigurationAPIVersion)
 	v.constant(field.NewPath("kind"), c.Kind, ConfigurationKind)
 	v.schedulerNames(field.NewPath("schedulerNames"))
@@ -52,6 +56,11 @@ func Validate(c *CapacityManagerConfiguration) field.ErrorList {
 type validator struct {
 	config *CapacityManagerConfiguration
 	errs   field.ErrorList
+
+	// groups has the node groups by name.
+	groups map[string]*NodeGroup
+	// firstIndex has the first index of each item in the list that unique is checking.
+	firstIndex map[string]int
 }
 
 func (v *validator) schedulerNames(path *field.Path) {
@@ -223,11 +232,16 @@ func (v *validator) objectName(name string, path *field.Path) {
 	}
 }
 
-// unique checks that the item at index i does not occur earlier in the list.
+// unique checks that the item at index i does not occur earlier in the list. It must be called for all items of one list in turn.
 func (v *validator) unique(items []string, i int, list *field.Path) {
-	if first := slices.Index(items, items[i]); first < i {
-		v.duplicate(list.Index(i), items[i], list.Index(first))
+	if i == 0 {
+		v.firstIndex = map[string]int{}
 	}
+	if first, found := v.firstIndex[items[i]]; found {
+		v.duplicate(list.Index(i), items[i], list.Index(first))
+		return
+	}
+	v.firstIndex[items[i]] = i
 }
 
 func (v *validator) duplicate(path *field.Path, value string, first *field.Path) {

@@ -4,7 +4,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
@@ -139,10 +138,20 @@ func (v *validator) nodeSelector(index int, path *field.Path) {
 		}
 		v.invalid(path, selector, "also selects the nodes of the node group %s; add a label that those do not have",
 			other.Name)
+		return
 	}
 }
 
 // selects reports whether a selector matches the nodes of a group, judging by the labels in the configuration.
 func selects(selector map[string]string, g *NodeGroup) bool {
-	return labels.SelectorFromValidatedSet(selector).Matches(labels.Merge(g.Labels, g.NodeSelector()))
+	for key, want := range selector {
+		got, found := g.NodeSelector()[key]
+		if !found {
+			got, found = g.Labels[key]
+		}
+		if !found || got != want {
+			return false
+		}
+	}
+	return true
 }

@@ -73,7 +73,7 @@ func (v *validator) wholeNodePool(g *NodeGroup, path *field.Path) {
 
 // notWholeNodePool rejects a number of nodes for an entry that stands for nodes of different sizes.
 func (v *validator) notWholeNodePool(name string, path *field.Path) {
-	if slices.ContainsFunc(v.config.NodeGroups, func(g NodeGroup) bool { return g.Name == name && g.IsWholeNodePool() }) {
+	if g := v.groups[name]; g != nil && g.IsWholeNodePool() {
 		v.errs = append(v.errs, field.Forbidden(path, "needs a node group with instanceType; use maxGPUs or maxHourlyCost instead"))
 	}
 }

@@ -17,12 +17,15 @@ const (
 	maxASGNameLength = 255
 	// maxGroupNodes keeps sums of nodes and prices from overflowing.
 	maxGroupNodes = 100_000
+	// maxNodeGroups limits the time that it takes to compare each node group with every other.
+	maxNodeGroups = 10_000
 )
 
 func (v *validator) nodeGroups(path *field.Path) {
 	names, asgs := map[string]*field.Path{}, map[string]*field.Path{}
 	for i := range v.config.NodeGroups {
 		g, at := &v.config.NodeGroups[i], path.Index(i)
+		v.groups[g.Name] = g
 		v.groupName(g.Name, at.Child("name"), names)
 		switch g.Provider {
 		case ProviderAWS:

@@ -90,20 +90,26 @@ func (v *validator) gpus(s *Scaling, path *field.Path) {
 // allExternal reports whether external autoscalers manage all of the named node groups. An empty list stands for all
 // node groups.
 func (v *validator) allExternal(names []string) bool {
-	groups := slices.DeleteFunc(slices.Clone(v.config.NodeGroups), func(g NodeGroup) bool {
-		return len(names) > 0 && !slices.Contains(names, g.Name)
-	})
-	return len(groups) > 0 && !slices.ContainsFunc(groups, func(g NodeGroup) bool { return !g.External() })
+	if len(names) == 0 {
+		return len(v.groups) > 0 && !slices.ContainsFunc(v.config.NodeGroups, func(g NodeGroup) bool { return !g.External() })
+	}
+	known := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return v.groups[name] == nil })
+	return len(known) > 0 && !slices.ContainsFunc(known, func(name string) bool { return !v.groups[name].External() })
 }
 
 // groupExists checks that a node group with this name is configured.
 func (v *validator) groupExists(name string, path *field.Path) {
-	names := make([]string, 0, len(v.config.NodeGroups))
-	for _, g := range v.config.NodeGroups {
-		names = append(names, g.Name)
-	}
-	if slices.Contains(names, name) {
+	const maxListed = 20
+	if v.groups[name] != nil {
 		return
+	}
+	var names []string
+	for k, g := range v.config.NodeGroups {
+		if k == maxListed {
+			names = append(names, fmt.Sprintf("and %d more", len(v.config.NodeGroups)-k))
+			break
+		}
+		names = append(names, g.Name)
 	}
 	err := field.NotFound(path, name)
 	err.Detail = fmt.Sprintf("node group %q is not in nodeGroups, which has: %s", name, strings.Join(names, ", "))

@@ -23,7 +23,7 @@ type Decoder struct {
 	Errors   field.ErrorList
 	Warnings []string
 
-	paths []string // paths lists the fields that already have an error.
+	paths map[string]bool // paths has the fields that already have an error.
 }
 
 // value decodes one YAML value into out. If the value is invalid, out is left unchanged.
@@ -34,7 +34,7 @@ func (d *Decoder) value(in any, out reflect.Value, path *field.Path) {
 	if out.Kind() == reflect.Pointer {
 		element := reflect.New(out.Type().Elem())
 		d.value(in, element.Elem(), path)
-		if !d.Reported(path.String()) {
+		if len(d.paths) == 0 || !d.Reported(path.String()) {
 			out.Set(element)
 		}
 		return
@@ -108,7 +108,7 @@ func (d *Decoder) unknownField(name string, known []string, path *field.Path) {
 	}
 	d.report(path.Child(name), "unknown field; did you mean "+near+"?")
 	// Do not also report the field that the user meant as missing.
-	d.paths = append(d.paths, path.Child(near).String())
+	d.markReported(path.Child(near))
 }
 
 // entries decodes a map whose keys are names, such as those of queues.
@@ -189,15 +189,24 @@ func (d *Decoder) wrongType(in any, want string, path *field.Path) {
 
 func (d *Decoder) report(path *field.Path, message string) {
 	d.Errors = append(d.Errors, field.Invalid(path, field.OmitValueType{}, message))
-	d.paths = append(d.paths, path.String())
+	d.markReported(path)
+}
+
+func (d *Decoder) markReported(path *field.Path) {
+	if d.paths == nil {
+		d.paths = map[string]bool{}
+	}
+	d.paths[path.String()] = true
 }
 
 // Reported reports whether an error was already recorded for a field, or for an object that contains the field.
 func (d *Decoder) Reported(path string) bool {
-	return slices.ContainsFunc(d.paths, func(p string) bool {
-		rest, ok := strings.CutPrefix(path, p)
-		return ok && (rest == "" || rest[0] == '.' || rest[0] == '[')
-	})
+	for end := len(path); end >= 0; end = strings.LastIndexAny(path[:end], ".[") {
+		if d.paths[path[:end]] {
+			return true
+		}
+	}
+	return false
 }
 
 // jsonFields returns the fields of a struct by their JSON names.

@@ -25,6 +25,9 @@ func (d *Decoder) Document(data []byte, into any) error {
 	if err := checkCommas(node); err != nil {
 		return err
 	}
+	if err := splitLargeMappings(node); err != nil {
+		return err
+	}
 	var document any
 	if err := node.Decode(&document); err != nil {
 		return syntaxError(err)
