@@ -17,8 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # The phases week and money need traces that are not in the repository.
-        phase: [test, verify, race, generated, ui]
+        phase: [test, verify, race, generated, ui, week, money]
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:

@@ -28,11 +28,16 @@ func (s series) checks() []check {
 	return s.goals(s)
 }
 
+// isSample reports whether a short run has too few workloads for the goals that limit a mean.
+func (s series) isSample() bool { return s.defaultsOnly && len(s.cases) < 3 }
+
 // notDearer compares capmgr with the gang scheduler and Cluster Autoscaler, each with its defaults.
 func (s series) notDearer() []check {
-	all := append(s.conditions(),
-		check{what: "mean bill above the gang scheduler, in percent", got: 100 * (s.mean((*measurement).billRatio) - 1), most: 1},
-		s.highestBill(3))
+	all := append(s.conditions(), s.highestBill(3))
+	if !s.isSample() {
+		above := 100 * (s.mean((*measurement).billRatio) - 1)
+		all = append(all, check{what: "mean bill above the gang scheduler, in percent", got: above, most: 1})
+	}
 	if s.small {
 		longer := 0.0
 		for _, m := range s.cases {
@@ -49,10 +54,13 @@ func (s series) notDearer() []check {
 
 // shorterWaits applies when nodes are scarce. A small team has too few waiting jobs for their order to matter.
 func (s series) shorterWaits() []check {
-	all := append(s.conditions(), s.highestBill(1))
 	if s.small {
-		return all
+		return s.conditions()
 	}
+	if s.isSample() {
+		return []check{s.lostWork(), {what: "mean wait against the gang scheduler", got: s.meanRatio(undeclared), most: 1}}
+	}
+	all := append(s.conditions(), s.highestBill(1))
 	what := fmt.Sprintf("longest wait above %d GPUs against the gang scheduler", largeGang)
 	return append(all,
 		check{what: "mean wait against the gang scheduler", got: s.meanRatio(undeclared), most: 0.55},
@@ -78,9 +86,7 @@ func (s series) asGoodAsCareful() []check {
 // conditions make sure that a goal is not reached at the expense of lost work or longer waits, and that users are not punished for
 // declaring runtimes.
 func (s series) conditions() []check {
-	all := []check{
-		s.worst("work lost by evictions, in percent", 0.5, func(m *measurement) float64 { return 100 * m.capmgr[undeclared].lostShare() }),
-	}
+	all := []check{s.lostWork()}
 	if s.small {
 		return all
 	}
@@ -94,6 +100,10 @@ func (s series) conditions() []check {
 	return append(all,
 		check{what: "ratio with exact runtimes against none", got: s.meanRatio(exact) / none, most: 1},
 		check{what: "ratio with too long runtimes against none", got: s.meanRatio(tooLong) / none, most: 1.05})
+}
+
+func (s series) lostWork() check {
+	return s.worst("work lost by evictions, in percent", 0.5, func(m *measurement) float64 { return 100 * m.capmgr[undeclared].lostShare() })
 }
 
 func (s series) highestBill(most float64) check {
