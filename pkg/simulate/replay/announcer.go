@@ -19,7 +19,7 @@ type announcer struct {
 	told map[*run]told
 
 	// states passes snapshots to the goroutine that makes the forecasts. It is nil if no forecasts are made.
-	states chan *simulate.ClusterSnapshot
+	states chan forecastState
 	// last is the time of the last of these snapshots.
 	last time.Time
 
@@ -27,6 +27,12 @@ type announcer struct {
 	done      chan struct{}
 	forecasts map[snapshot.GangID]told
 	err       error
+}
+
+// forecastState is the start of a forecast.
+type forecastState struct {
+	cluster     *simulate.ClusterSnapshot
+	waitingJobs int
 }
 
 // told is an announcement: at the time at, a job was told that it would begin at start.
@@ -41,13 +47,15 @@ const (
 	// repeatable, so it counts steps instead of time. It starts with a budget of initialSteps, and gains earnedSteps whenever a
 	// forecast is due.
 	initialSteps, earnedSteps = 10 * maxForecastSteps, 20
+	// jobsPerStep is the number of waiting jobs that make a step count once more, because it takes longer.
+	jobsPerStep = 20
 )
 
 func newAnnouncer(r *Replay) *announcer {
 	a := &announcer{told: map[*run]told{}}
 	// A forecast finds nothing unless the end of some job is known.
 	if !r.WithoutForecasts && slices.ContainsFunc(r.Jobs, func(j Job) bool { return j.Expected > 0 }) {
-		a.states, a.done, a.forecasts = make(chan *simulate.ClusterSnapshot, 2), make(chan struct{}), map[snapshot.GangID]told{}
+		a.states, a.done, a.forecasts = make(chan forecastState, 2), make(chan struct{}), map[snapshot.GangID]told{}
 		go a.run()
 	}
 	return a
@@ -61,10 +69,10 @@ func (a *announcer) tell(r *run, at, start time.Time) {
 }
 
 // estimate starts a forecast if jobs are waiting, a job was submitted since the last forecast, and forecastInterval has passed.
-func (a *announcer) estimate(w *simulate.World, submitted time.Time, waiting bool) {
-	if a.states != nil && waiting && submitted.After(a.last) && w.Now.Sub(a.last) >= forecastInterval {
+func (a *announcer) estimate(w *simulate.World, submitted time.Time, waitingJobs int) {
+	if a.states != nil && waitingJobs > 0 && submitted.After(a.last) && w.Now.Sub(a.last) >= forecastInterval {
 		a.last = w.Now
-		a.states <- w.ClusterSnapshot()
+		a.states <- forecastState{w.ClusterSnapshot(), waitingJobs}
 	}
 }
 
@@ -77,8 +85,8 @@ func (a *announcer) run() {
 	for s := range a.states {
 		if allowed += earnedSteps; a.err == nil && allowed > 0 {
 			var steps int
-			steps, a.err = a.forecast(s, checker)
-			allowed -= steps
+			steps, a.err = a.forecast(s.cluster, checker)
+			allowed -= steps * (1 + s.waitingJobs/jobsPerStep)
 		}
 	}
 }

@@ -55,7 +55,8 @@ type baseline struct {
 	pools []*pool
 	nodes []*machine
 	// pending is sorted by submission.
-	pending []*placement
+	pending  []*placement
+	deferred backlog
 }
 
 // placement is a job together with the node of each of its bound pods.
@@ -67,10 +68,7 @@ type placement struct {
 
 func (r *Replay) newBaseline(gangs bool, defaultIdleTime time.Duration) *baseline {
 	b := &baseline{Replay: r, gangs: gangs, now: traceStart, pools: r.pools()}
-	b.ledger = r.newLedger(&b.events, func(job *run) {
-		kind := podKind{job.podSize(), r.Baselines.Spot.capacityTypeOf(job.Job)}
-		b.pending = append(b.pending, &placement{run: job, kind: kind})
-	})
+	b.ledger = r.newLedger(&b.events, b.submit)
 	for _, p := range b.pools {
 		p.idleTime = r.Baselines.idleTimeOf(p.config, defaultIdleTime)
 		b.patience = max(b.patience, p.idleTime)
@@ -99,6 +97,7 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 		b.now = next
 		if next.Equal(event) {
 			_ = b.events.Run(next) // No event of a baseline fails.
+			b.admitDeferred()
 			b.schedule()
 			a.notice()
 		}

@@ -25,7 +25,7 @@ type Comparison struct {
 
 // Compare runs the jobs with capmgr and, concurrently, with the baselines. It stops with an error when ctx is done.
 func (r *Replay) Compare(ctx context.Context) (*Comparison, error) {
-	if err := r.checkPods(); err != nil {
+	if err := r.checkSize(); err != nil {
 		return nil, err
 	}
 	c := &Comparison{Jobs: len(r.Jobs), GPUHours: r.gpuHours(), LowerBound: r.LowerBound(), Systems: make([]*Result, 4)}

@@ -15,7 +15,8 @@ type ledger struct {
 	runs     []*run
 	finished int
 	// waiting is the number of GPUs that submitted jobs need and do not have.
-	waiting int
+	waiting     int
+	waitingJobs int
 
 	// traceEnd is when the last job is submitted. traceDollars and traceGPUHours only count the time until then.
 	traceEnd      time.Time
@@ -35,6 +36,8 @@ type ledger struct {
 // run is the history of a job. A time is zero until its event has happened.
 type run struct {
 	Job
+	// index is the position of the job in the trace.
+	index int
 
 	// gang is only set in the run with capmgr.
 	gang snapshot.GangID
@@ -68,12 +71,13 @@ const (
 // newLedger returns a ledger, and adds an event to e for the submission of each job.
 func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 	l := &ledger{meter: meter{at: traceStart}, traceEnd: traceStart, pullTime: r.PullTime, pulledAt: map[string]time.Time{}}
-	for _, j := range r.Jobs {
-		state := &run{Job: j, submitted: traceStart.Add(j.Submit)}
+	for k, j := range r.Jobs {
+		state := &run{Job: j, index: k, submitted: traceStart.Add(j.Submit)}
 		l.runs, l.traceEnd = append(l.runs, state), timeline.Latest(l.traceEnd, state.submitted)
 		e.Add(state.submitted, func() error {
 			l.advance(state.submitted, l.last)
 			l.waiting, l.traceDollars = l.waiting+j.GPUs, l.dollars
+			l.waitingJobs++
 			submit(state)
 			return nil
 		})
@@ -120,6 +124,7 @@ func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() 
 	l.countAsBooting(r, r.started.Sub(now))
 	end, stops := r.started.Add(r.Duration-r.saved), r.evictions+r.interruptions
 	l.waiting -= r.GPUs
+	l.waitingJobs--
 	if r.interruptions < maxInterruptions {
 		l.busyUntil = timeline.Latest(l.busyUntil, end)
 	}
@@ -153,6 +158,7 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	l.usage.Running -= float64(r.GPUs) * lost.Hours()
 	l.usage.Evicted += float64(r.GPUs) * lost.Hours()
 	l.waiting += r.GPUs
+	l.waitingJobs++
 	if interrupted {
 		r.interruptions++
 	} else {

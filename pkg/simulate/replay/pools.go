@@ -198,3 +198,15 @@ func (b *baseline) terminateIf(condition func(*machine) bool) bool {
 	})
 	return len(b.nodes) < before
 }
+
+// mostGPUs returns an upper bound for the GPUs that jobs can use at once.
+func (r *Replay) mostGPUs(pools []*pool) (gpus int) {
+	largest := 0
+	for _, p := range pools {
+		gpus, largest = gpus+p.maxNodes()*p.slots, max(largest, p.slots)
+	}
+	if most := r.Config.Limits.MaxNodes; most != nil {
+		return min(gpus, int(*most)*largest)
+	}
+	return gpus
+}

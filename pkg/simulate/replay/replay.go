@@ -91,6 +91,11 @@ type capmgrRun struct {
 	announcer      *announcer
 	// statuses come from the last plan.
 	statuses []*plan.Status
+
+	deferred   backlog
+	deferAbove int
+	// created has the jobs that capmgr has been given. Finished ones are removed from time to time.
+	created []*run
 }
 
 // Capmgr runs the jobs with capmgr's real scheduler.
@@ -115,7 +120,7 @@ func (r *Replay) newCapmgrRun() (*capmgrRun, error) {
 	for _, q := range r.queues() {
 		w.PutQueue(q.DeepCopy())
 	}
-	c := &capmgrRun{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r)}
+	c := &capmgrRun{Replay: r, world: w, byGang: map[snapshot.GangID]*run{}, announcer: newAnnouncer(r), deferAbove: r.wholeBacklog()}
 	c.clock = &simulate.Clock{World: w, BootTime: r.BootTime, Applied: c.applied, Booted: c.booted}
 	c.ledger = r.newLedger(&c.clock.Events, c.submit)
 	if r.SpareFactor > 0 {
@@ -140,8 +145,13 @@ func (r *capmgrRun) runToEnd(ctx context.Context) error {
 		if err := r.clock.StepTo(next); err != nil {
 			return err
 		}
+		if err := r.admitDeferred(); err != nil {
+			return err
+		}
 		r.advance(r.world.Now, r.level())
-		r.announcer.estimate(r.world, r.lastSubmission, r.waiting > 0)
+		if len(r.deferred.keys) == 0 { // A forecast would overlook the deferred jobs.
+			r.announcer.estimate(r.world, r.lastSubmission, r.waitingJobs)
+		}
 		if r.Progress != nil {
 			r.Progress(r.finished)
 		}
@@ -253,12 +263,14 @@ func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 	return job
 }
 
-// submit creates the Job.
-func (r *capmgrRun) submit(state *run) {
+// create creates the Job.
+func (r *capmgrRun) create(state *run) {
 	job := state.Manifest(r.queueOf(state.Job), r.Config.SchedulerNames[0])
 	if selected := r.Spot.capacityTypeOf(state.Job); selected != "" {
 		job.Spec.Template.Spec.NodeSelector = map[string]string{capacityTypeLabel: selected}
 	}
+	job.CreationTimestamp = metav1.NewTime(state.submitted)
+	r.created = append(r.created, state)
 	r.world.PutJob(job)
 	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: job.Name, UID: string(job.UID)}.GangID()
 	r.byGang[state.gang], r.lastSubmission = state, r.world.Now

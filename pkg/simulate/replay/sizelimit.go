@@ -1,0 +1,94 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"sort"
+	"time"
+)
+
+// These limits keep a replay within about ten minutes.
+const (
+	maxReplayJobs = 100_000
+	// maxEffort is in the unit of the time that one node adds to the decisions for one job, which is about 20 µs. It is not a
+	// time, so that all machines accept the same traces.
+	maxEffort = 25e6
+)
+
+// These efforts were measured with the published traces and with backlogs.
+const (
+	effortPerJob, effortPerGPU, effortPerWaitingJob = 50, 0.1, 0.5
+	// nodesPerJob is the number of further nodes that double the decisions for a job. Beyond maxBoots, they boot in the same seconds.
+	nodesPerJob, maxBoots = 8, 100
+	// runtimesFactor is the price of declared runtimes, which cause forecasts and make the waiting jobs differ.
+	runtimesFactor = 4
+)
+
+// checkSize returns an error if a replay would take too much time or memory.
+func (r *Replay) checkSize() error {
+	if len(r.Jobs) > maxReplayJobs {
+		return fmt.Errorf("the trace has %d jobs, but at most %d can be simulated; simulate a shorter time", len(r.Jobs), maxReplayJobs)
+	}
+	if err := r.checkPods(); err != nil {
+		return err
+	}
+	if n := r.affordableJobs(); n < len(r.Jobs) {
+		return fmt.Errorf("so many jobs run or wait at once that all %d would take more than about ten minutes; simulate at most the first %d",
+			len(r.Jobs), n)
+	}
+	return nil
+}
+
+// affordableJobs returns how many jobs can be replayed within maxEffort. It estimates the size of the cluster and of the backlog by
+// starting the jobs in their order, on as many GPUs as the node groups allow.
+func (r *Replay) affordableJobs() int {
+	pools := r.pools()
+	if len(pools) == 0 {
+		return len(r.Jobs)
+	}
+	cluster, slots := roughCluster{gpus: r.mostGPUs(pools)}, float64(pools[0].slots)
+	lines, whole, total := map[lineKey]bool{}, r.wholeBacklog(), 0.0
+	for k, j := range r.Jobs {
+		lines[r.lineOf(j)] = true
+		waiting := min(cluster.start(j), whole+max(frontJobs, minFrontJobs*len(lines)))
+		effort := effortPerJob + float64(cluster.used)*(1/slots+effortPerGPU) + float64(waiting)*effortPerWaitingJob
+		if j.Expected > 0 {
+			effort *= runtimesFactor
+		}
+		boots := min(maxBoots, float64(min(j.GPUs, cluster.gpus)-1)/slots)
+		total += effort * (1 + boots/nodesPerJob)
+		if total > maxEffort {
+			return k
+		}
+	}
+	return len(r.Jobs)
+}
+
+// roughCluster is a number of GPUs on which jobs start strictly in their order.
+type roughCluster struct {
+	gpus, used int
+	now        time.Duration
+	// running is sorted by the end.
+	running []roughJob
+	// starts has the start of each job.
+	starts []time.Duration
+}
+
+type roughJob struct {
+	end  time.Duration
+	gpus int
+}
+
+// start starts a job as early as possible, and returns how many jobs were waiting when it was submitted.
+func (c *roughCluster) start(j Job) (waiting int) {
+	gpus := min(j.GPUs, c.gpus)
+	c.now = max(c.now, j.Submit)
+	for len(c.running) > 0 && (c.running[0].end <= c.now || c.used+gpus > c.gpus) {
+		c.now, c.used, c.running = max(c.now, c.running[0].end), c.used-c.running[0].gpus, c.running[1:]
+	}
+	end := c.now + j.Duration
+	at := sort.Search(len(c.running), func(k int) bool { return c.running[k].end > end })
+	c.running, c.used, c.starts = slices.Insert(c.running, at, roughJob{end, gpus}), c.used+gpus, append(c.starts, c.now)
+	started, _ := slices.BinarySearch(c.starts, j.Submit+1)
+	return len(c.starts) - started
+}
