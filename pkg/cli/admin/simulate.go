@@ -36,6 +36,7 @@ type simulateOptions struct {
 	expect, spareFactor                           float64
 	refusals                                      []string
 	spot                                          map[string]string
+	others                                        otherSystemsOptions
 
 	// warnings receives the warnings about the trace and the Queues.
 	warnings io.Writer
@@ -87,6 +88,7 @@ For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 		"treat a node group as Spot instances with this mean time until an interruption, such as workers=1d")
 	f.Float64Var(&o.spareFactor, "spare-factor", 0,
 		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
+	o.others.addFlags(cmd)
 	f.StringVar(&o.page, "page", "", "write an HTML page with charts to this file")
 	f.StringVarP(&o.output, "output", "o", "text", "text or json")
 	if err := cmd.MarkFlagRequired("trace"); err != nil {
@@ -149,7 +151,7 @@ func warnAboutQueues(out io.Writer, queues []*queuev2.Queue) {
 	}
 }
 
-// simulationProgress returns the progress line of a simulation. A trace with a long backlog can take hours, so the line also
+// simulationProgress returns the progress line of a simulation. A long trace can take minutes, so the line also
 // estimates the remaining time once the run has lasted long enough to have a rate.
 func simulationProgress(finished, jobs int, elapsed time.Duration) string {
 	const estimateAfter, longestEstimate = 10 * time.Second, 365 * 24 * time.Hour
@@ -201,7 +203,7 @@ func (o simulateOptions) replay() (*replay.Replay, error) {
 		}
 	}
 	r.Jobs, err = o.jobs()
-	return r, cmp.Or(err, o.setCloud(r))
+	return r, cmp.Or(err, o.setCloud(r), o.others.apply(r))
 }
 
 // setCloud sets the refusals and Spot interruptions.

@@ -11,14 +11,21 @@ import (
 
 func TestSimulatedCloudFlags(t *testing.T) {
 	for flag, want := range map[string]string{
-		"--refuse=g5-xlarge-a=0-1h":  "",
-		"--refuse=g5-xlarge-a=2h-1h": "a later end",
-		"--refuse=nowhere=1h-2h":     "no node group has this name or zone",
-		"--spot=g5-xlarge-a=24h":     "",
-		"--spot=g5-xlarge-a=1s":      "from 1m",
-		"--spare-factor=2":           "",
-		"--expected-runtime=NaN":     "from 0 to 100",
-		"--spare-factor=NaN":         "from 0 to 100",
+		"--refuse=g5-xlarge-a=0-1h":    "",
+		"--refuse=g5-xlarge-a=2h-1h":   "a later end",
+		"--refuse=nowhere=1h-2h":       "no node group has this name or zone",
+		"--spot=g5-xlarge-a=24h":       "",
+		"--spot=g5-xlarge-a=1s":        "from 1m",
+		"--spare-factor=2":             "",
+		"--others-idle-time=30m":       "",
+		"--others-idle-time=30":        "from 0s to 7d",
+		"--others-placeholder-gpus=2":  "",
+		"--others-placeholder-gpus=-1": "from 0 to 1000",
+		"--others-spot=never":          "",
+		"--others-spot=checkpoints":    "needs Spot instances",
+		"--others-spot=yes":            "always, never or checkpoints",
+		"--expected-runtime=NaN":       "from 0 to 100",
+		"--spare-factor=NaN":           "from 0 to 100",
 	} {
 		cmd := newSimulateCommand()
 		cmd.SetOut(io.Discard)
