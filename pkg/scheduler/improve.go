@@ -67,6 +67,8 @@ func (im *improver) takeBackEviction(e facts.Eviction) {
 			return
 		}
 	}
+	before := im.evictions
+	im.journal.Record(func() { im.evictions = before })
 	im.evictions = slices.DeleteFunc(slices.Clone(im.evictions), func(o facts.Eviction) bool { return o.Victim == e.Victim })
 	for _, r := range im.promises.resultsOf(e.Item) {
 		r.Victims = slices.DeleteFunc(slices.Clone(r.Victims), func(v *preempt.Victim) bool { return v == e.Victim })
