@@ -30,6 +30,9 @@ func isRejected(err error) bool {
 	return apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 }
 
+// mayBeOfAdmission is like isRejected, but includes the internal error that results from a webhook that cannot be reached.
+func mayBeOfAdmission(err error) bool { return isRejected(err) || apierrors.IsInternalError(err) }
+
 // wouldFailAgain reports whether an error was caused by the input of a step, so that retrying the step immediately is pointless.
 func wouldFailAgain(err error) bool { return isRejected(err) || errors.Is(err, guard.ErrPanic) }
 

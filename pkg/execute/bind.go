@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -49,7 +48,7 @@ func newBinder(env *environment, kube kubernetes.Interface, volumes *fit.VolumeB
 		volumes:     &volumeBinder{environment: env, kube: kube, plugin: volumes},
 		holders:     holders,
 		claims:      &claimAllocator{kube: kube},
-		history:     &bindHistory{cache: env.cache, gangs: map[snapshot.GangID]*failedBinds{}},
+		history:     &bindHistory{cache: env.cache, gangs: map[snapshot.GangID]*failedBinds{}, refusedAt: map[string]time.Time{}},
 		slots:       make(chan struct{}, maxParallelWrites),
 	}
 }
@@ -66,8 +65,8 @@ type gangBind struct {
 	minimum string
 	// protected has the UIDs of the pods that other autoscalers must not evict.
 	protected map[string]bool
-	// rounds has the pods that are yet to be bound. A round begins when the previous one has succeeded.
-	rounds [][]plan.Assignment
+	// rehearses is true if all bindings are tried in a dry run first.
+	rehearses bool
 
 	// volumes is nil if no claim needs a volume, or if none could be chosen. In that case, volumeError says why.
 	volumes     *fit.PodVolumes
@@ -77,9 +76,10 @@ type gangBind struct {
 	// missing describes the volume or shared GPU that the gang waited for and did not get. It is zero if nothing was missing.
 	missing snapshot.StartFailure
 
-	mu     sync.Mutex
-	bound  []plan.Assignment
-	failed []plan.Assignment
+	// untried has the pods for which no real binding was sent, and whose dry run has not failed.
+	untried []plan.Assignment
+	bound   []plan.Assignment
+	failed  []plan.Assignment
 	// errs has one error for each element of failed, or a single error if no pod was tried.
 	errs []error
 }
@@ -114,28 +114,19 @@ func (b *binder) isBinding(gangUID string) bool {
 	return b.tasks.isBusy(bindKey(gangUID))
 }
 
-// bindGang binds the pods of a gang, and reports the result. Pods that were rejected before are bound first, so that
-// another rejection leaves nothing to roll back.
+// bindGang binds the pods of a gang, and reports the result.
 func (b *binder) bindGang(ctx context.Context, g *gangBind) {
 	step := "bind " + g.Gang.String()
 	if err := guard.Run(step, func() error { return b.prepareBind(ctx, g) }); err != nil {
 		g.errs = []error{err}
 	}
-	callCtx, cancel := context.WithTimeout(ctx, bindTimeout)
-	defer cancel()
-	for len(g.rounds) > 0 && len(g.errs) == 0 {
-		var group errgroup.Group
-		group.SetLimit(maxParallelWrites)
-		for _, a := range g.rounds[0] {
-			group.Go(func() error {
-				b.slots <- struct{}{}
-				defer func() { <-b.slots }()
-				g.add(a, guard.Run(step, func() error { return b.bindPod(callCtx, a, g) }))
-				return nil
-			})
-		}
-		_ = group.Wait() // The errors are collected in g.
-		g.rounds = g.rounds[1:]
+	if g.rehearses && len(g.errs) == 0 {
+		g.untried = b.forEachPod(ctx, g, func(ctx context.Context, a plan.Assignment, g *gangBind) error {
+			return b.createBinding(ctx, a, g, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		})
+	}
+	if len(g.errs) == 0 {
+		g.untried, g.bound = nil, b.forEachPod(ctx, g, b.bindPod)
 	}
 	if len(g.errs) > 0 {
 		b.handleFailure(ctx, g)
@@ -150,6 +141,34 @@ func (b *binder) bindGang(ctx context.Context, g *gangBind) {
 		metrics.RecordScheduledGang(g.Queue, b.now().Sub(g.before.WaitingSince()))
 	}
 	b.reportBound(g.Bind)
+}
+
+// forEachPod makes a call for all pods of a gang in parallel. It records the failures, and returns the pods whose calls have succeeded.
+func (b *binder) forEachPod(
+	ctx context.Context, g *gangBind, call func(context.Context, plan.Assignment, *gangBind) error,
+) (succeeded []plan.Assignment) {
+	ctx, cancel := context.WithTimeout(ctx, bindTimeout)
+	defer cancel()
+	errs, step := make([]error, len(g.Assignments)), "bind "+g.Gang.String()
+	var group errgroup.Group
+	group.SetLimit(maxParallelWrites)
+	for k, a := range g.Assignments {
+		group.Go(func() error {
+			b.slots <- struct{}{}
+			defer func() { <-b.slots }()
+			errs[k] = guard.Run(step, func() error { return call(ctx, a, g) })
+			return nil
+		})
+	}
+	_ = group.Wait() // The errors are in errs.
+	for k, a := range g.Assignments {
+		if errs[k] == nil {
+			succeeded = append(succeeded, a)
+		} else {
+			g.failed, g.errs = append(g.failed, a), append(g.errs, errs[k])
+		}
+	}
+	return succeeded
 }
 
 // prepareBind gives a gang the volumes and shared GPUs that it needs.
@@ -189,38 +208,26 @@ func (b *binder) newGangBind(step plan.Bind) *gangBind {
 	id := step.Gang.GangID()
 	before := b.cache.Gang(id)
 	g := &gangBind{Bind: step, before: before, minimum: ray.FormatMinimum(before), protected: b.protectedPods(step, before)}
-	var first, second []plan.Assignment
-	for _, a := range step.Assignments {
-		if b.history.wasRejected(id, a.UID) {
-			first = append(first, a)
-		} else {
-			second = append(second, a)
-		}
-	}
-	for _, round := range [][]plan.Assignment{first, second} {
-		if len(round) > 0 {
-			g.rounds = append(g.rounds, round)
-		}
-	}
+	g.untried = step.Assignments
+	// A binding cannot be taken back, but a dry run doubles the requests. It is therefore made only where a policy is known to refuse pods.
+	g.rehearses = len(step.Assignments) > 1 && b.history.expectsRefusal(step.Gang, b.now())
 	return g
-}
-
-func (g *gangBind) add(a plan.Assignment, err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	if err != nil {
-		g.failed, g.errs = append(g.failed, a), append(g.errs, err)
-		return
-	}
-	g.bound = append(g.bound, a)
 }
 
 // bindPod gives a pod its devices and binds it. The API server rejects the binding if the pod was replaced or is
 // already bound.
+func (b *binder) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) error {
+	if err := b.claims.allocate(ctx, a); err != nil {
+		return err
+	}
+	return b.createBinding(ctx, a, g, metav1.CreateOptions{})
+}
+
+// createBinding sends the binding of a pod.
 //
 // The binding carries annotations, so that they are written atomically with it. A new leader that finds the gang partly
 // bound needs its minimum, and the kubelet copies the shared GPUs into the environment of the container.
-func (b *binder) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) error {
+func (b *binder) createBinding(ctx context.Context, a plan.Assignment, g *gangBind, options metav1.CreateOptions) error {
 	annotations, labels := map[string]string{}, map[string]string{}
 	if rights := state.RightsOf(g.before); rights != "" {
 		annotations[v1alpha1.RightsWhenBoundAnnotation] = rights
@@ -237,9 +244,6 @@ func (b *binder) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) er
 		annotations[v1alpha1.GPUPortionAnnotation] = b.cache.GPUPortion(types.UID(a.UID), a.Node)
 		labels[v1alpha1.GPUGroupLabel] = a.GPUGroups[0]
 	}
-	if err := b.claims.allocate(ctx, a); err != nil {
-		return err
-	}
 	err := b.kube.CoreV1().Pods(a.Namespace).Bind(ctx, &corev1.Binding{
 		ObjectMeta: metav1.ObjectMeta{
 			Namespace:   a.Namespace,
@@ -249,7 +253,7 @@ func (b *binder) bindPod(ctx context.Context, a plan.Assignment, g *gangBind) er
 			Labels:      labels,
 		},
 		Target: corev1.ObjectReference{Kind: "Node", Name: a.Node},
-	}, metav1.CreateOptions{})
+	}, options)
 	if err != nil {
 		return fmt.Errorf("bind %s/%s to %s: %w", a.Namespace, a.Pod, a.Node, err)
 	}

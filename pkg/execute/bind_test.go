@@ -48,7 +48,7 @@ func (p *fakeAPIServer) record(format string, args ...any) {
 	p.calls = append(p.calls, fmt.Sprintf(format, args...))
 }
 func (p *fakeAPIServer) answer(f func() error) error { p.mu.Lock(); defer p.mu.Unlock(); return f() }
-func (p *fakeAPIServer) Bind(_ context.Context, b *corev1.Binding, _ metav1.CreateOptions) error {
+func (p *fakeAPIServer) Bind(_ context.Context, b *corev1.Binding, o metav1.CreateOptions) error {
 	return p.answer(func() error {
 		if b.Name == p.rejects {
 			p.record("rejected %s", b.Name)
@@ -60,7 +60,9 @@ func (p *fakeAPIServer) Bind(_ context.Context, b *corev1.Binding, _ metav1.Crea
 			}
 			return apierrors.NewForbidden(schema.GroupResource{Resource: "pods"}, b.Name, fmt.Errorf("no"))
 		}
-		p.record("bound %s with %s", b.Name, b.Annotations[v1alpha1.MinimumWhenBoundAnnotation])
+		if len(o.DryRun) == 0 {
+			p.record("bound %s with %s", b.Name, b.Annotations[v1alpha1.MinimumWhenBoundAnnotation])
+		}
 		return nil
 	})
 }
@@ -203,7 +205,7 @@ func TestRollbackOfCompletedGang(t *testing.T) {
 	})
 }
 
-// A pod whose binding failed is bound first the next time, and each failure doubles the back-off.
+// After a refusal, no pod is bound while any is refused, even if that is another pod each time. Each failure doubles the back-off.
 func TestBindBackoff(t *testing.T) {
 	e, _ := newExecutor(t, &fakeCloud{})
 	api := &fakeAPIServer{rejects: "w-1"}
@@ -216,11 +218,11 @@ func TestBindBackoff(t *testing.T) {
 		4 * time.Minute, 5 * time.Minute, 5 * time.Minute,
 	} {
 		e.Cache.Advance(at)
-		api.calls = nil
+		api.calls, api.rejects = nil, b.Assignments[(try+2)%3].Pod
 		_ = e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{b}})
 		e.Wait()
-		if try > 0 && !slices.Equal(api.calls, []string{"rejected w-1"}) {
-			t.Errorf("try %d: got calls %v, want the bind of w-1 only", try, api.calls)
+		if try > 0 && !slices.Equal(api.calls, []string{"rejected " + api.rejects}) {
+			t.Errorf("try %d: got calls %v, want only the refusal", try, api.calls)
 		}
 		e.Cache.Advance(at)
 		if until := e.Cache.Snapshot().Gangs[0].StartBackoffUntil; until != at.Add(wait) {
@@ -237,7 +239,7 @@ func TestBindBackoff(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.Wait()
-	if len(api.calls) != 3 || api.calls[0] != "bound w-1 with headgroup=1,w=2" {
+	if len(api.calls) != 3 || !slices.Contains(api.calls, "bound w-1 with headgroup=1,w=2") {
 		t.Errorf("when the bind is allowed, got %v", api.calls)
 	}
 }

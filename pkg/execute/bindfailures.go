@@ -19,10 +19,8 @@ func (b *binder) handleFailure(ctx context.Context, g *gangBind) {
 	if ctx.Err() == nil {
 		b.log.Error(errors.Join(g.errs...), "Failed to bind pods", "gang", g.Gang.String(), "queue", g.Queue)
 	}
-	for _, round := range g.rounds {
-		for _, a := range round {
-			b.cache.ForgetAssumedBind(types.UID(a.UID))
-		}
+	for _, a := range g.untried {
+		b.cache.ForgetAssumedBind(types.UID(a.UID))
 	}
 	for k, a := range g.failed {
 		if isRejected(g.errs[k]) {
@@ -35,7 +33,7 @@ func (b *binder) handleFailure(ctx context.Context, g *gangBind) {
 		b.tasks.start("confirm bind "+a.UID, func() { b.confirmBind(ctx, a) })
 	}
 	lasting := slices.ContainsFunc(g.errs, wouldFailAgain) || g.missing.Action != ""
-	if wait := backoffAfter(b.history.record(g), lasting); wait > 0 {
+	if wait := backoffAfter(b.history.record(g, b.now()), lasting); wait > 0 {
 		b.cache.BackOffStart(g.Gang.GangID(), b.now().Add(wait), g.failure())
 	}
 	if slices.ContainsFunc(g.errs, isRejected) {

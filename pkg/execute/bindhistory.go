@@ -2,7 +2,9 @@ package execute
 
 import (
 	"maps"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
@@ -14,30 +16,34 @@ type bindHistory struct {
 
 	mu    sync.Mutex
 	gangs map[snapshot.GangID]*failedBinds
+	// refusedAt has the time of the last refusal in each namespace. Some operators replace the whole gang after a rollback, so its ID is
+	// not enough.
+	refusedAt map[string]time.Time
 }
 
+// refusalMemory is how long a refused binding makes the other gangs of its namespace suspect.
+const refusalMemory = time.Hour
+
 type failedBinds struct {
-	count int
-	// rejected has the UIDs of the pods whose binding the API server has rejected.
-	rejected map[string]bool
+	count      int
+	wasRefused bool
 }
 
 // record adds a failed bind, and returns how many binds of the gang have failed in a row. It also forgets deleted
 // gangs.
-func (h *bindHistory) record(g *gangBind) int {
+func (h *bindHistory) record(g *gangBind, now time.Time) int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	maps.DeleteFunc(h.gangs, func(id snapshot.GangID, _ *failedBinds) bool { return h.cache.Gang(id) == nil })
 	id := g.Gang.GangID()
 	f := h.gangs[id]
 	if f == nil {
-		f = &failedBinds{rejected: map[string]bool{}}
+		f = &failedBinds{}
 		h.gangs[id] = f
 	}
-	for k, a := range g.failed {
-		if isRejected(g.errs[k]) {
-			f.rejected[a.UID] = true
-		}
+	maps.DeleteFunc(h.refusedAt, func(_ string, at time.Time) bool { return now.Sub(at) >= refusalMemory })
+	if len(g.failed) > 0 && slices.ContainsFunc(g.errs, mayBeOfAdmission) {
+		f.wasRefused, h.refusedAt[g.Gang.Namespace] = true, now
 	}
 	f.count++
 	return f.count
@@ -59,10 +65,12 @@ func (h *bindHistory) failures(gang snapshot.GangID) int {
 	return 0
 }
 
-// wasRejected reports whether the API server rejected this pod in one of the gang's failed binds.
-func (h *bindHistory) wasRejected(gang snapshot.GangID, podUID string) bool {
+// expectsRefusal reports whether admission has refused a binding of the gang, or recently another one in its namespace.
+func (h *bindHistory) expectsRefusal(ref snapshot.ObjectRef, now time.Time) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	f := h.gangs[gang]
-	return f != nil && f.rejected[podUID]
+	if f := h.gangs[ref.GangID()]; f != nil && f.wasRefused {
+		return true
+	}
+	return now.Sub(h.refusedAt[ref.Namespace]) < refusalMemory
 }

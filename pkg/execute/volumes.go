@@ -146,10 +146,8 @@ func (v *volumeBinder) leaveWithoutVolumes(ctx context.Context, g *gangBind) boo
 			v.cache.ForgetAssumedBind(types.UID(a.UID))
 		}
 	}
-	for k, round := range g.rounds {
-		g.rounds[k] = slices.DeleteFunc(round, left)
-	}
 	g.Assignments = slices.DeleteFunc(slices.Clone(g.Assignments), left)
+	g.untried = g.Assignments
 	return true
 }
 

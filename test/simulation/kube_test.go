@@ -59,7 +59,7 @@ func (l *process) locked(effect func() error) func() error {
 	}
 }
 
-func (a podAPI) Bind(ctx context.Context, b *corev1.Binding, _ metav1.CreateOptions) error {
+func (a podAPI) Bind(ctx context.Context, b *corev1.Binding, options metav1.CreateOptions) error {
 	w := a.l.w
 	return a.l.callAPI(ctx, "bind "+b.Name+" "+b.Target.Name, true, errConflict, a.l.locked(func() error {
 		p := w.pods.get(a.namespace + "/" + b.Name)
@@ -73,6 +73,8 @@ func (a podAPI) Bind(ctx context.Context, b *corev1.Binding, _ metav1.CreateOpti
 			return apierrors.NewConflict(anything, b.Name, nil)
 		case w.bindsForbidden[gangNameOf(p)] && p.Labels[ray.GroupLabel] != ray.HeadGroup: // the policy admits the head
 			return apierrors.NewForbidden(anything, b.Name, errors.New("no"))
+		case len(options.DryRun) > 0:
+			return nil
 		}
 		p = w.pods.edit(p, func(p *corev1.Pod) { setRunning(p, b.Target.Name, b.Annotations) })
 		w.logLocked("bound %s to %s", p.Name, p.Spec.NodeName)
