@@ -180,6 +180,7 @@ func (s *partState) rank() int64 {
 // parts (see podsLeft).
 func (b *gangBuilder) setParts(g *snapshot.Gang, l *kinds.Layout, left map[string]int) {
 	g.Invalid = l.Invalid
+	l = l.WithWholeAwaitedParts(func(part *kinds.Part) bool { return isToCome(g, part, left) })
 	dropStrayFollowers(g, l)
 	markFollowers(g, l)
 	states := statesOfParts(g, l, left)

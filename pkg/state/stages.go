@@ -50,6 +50,12 @@ func (b *gangBuilder) dueParts(l *kinds.Layout, states map[string]*partState) ma
 	return due
 }
 
+// isToCome reports whether the operator has yet to create a part. left has the parts whose pods have finished or run elsewhere.
+func isToCome(g *snapshot.Gang, part *kinds.Part, left map[string]int) bool {
+	_, hasRun := left[part.Name]
+	return !hasRun && !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Group == part.Name && !p.Terminating })
+}
+
 // willSchedule reports whether the pods of a part will name capmgr as their scheduler. If their template does not, a
 // webhook may set the name, as it must have done for the first part.
 func (b *gangBuilder) willSchedule(l *kinds.Layout, part *kinds.Part) bool {

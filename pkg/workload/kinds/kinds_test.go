@@ -331,3 +331,14 @@ func TestEnd(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyPartsThatMustBeReadyAreWhole(t *testing.T) {
+	const job = `template: {metadata: {annotations: {kai.scheduler/batch-min-member: "1"}}, spec: {parallelism: 3, template: TEMPLATE}}`
+	l := kinds.BuiltIn().Read(object(t, jobSet, `{replicatedJobs: [{name: a, `+job+`}, {name: b, replicas: 2, `+job+`}, {name: c, `+job+`},
+		{name: d, dependsOn: [{name: a, status: Complete}, {name: b, status: Ready}], `+job+`}]}`))
+	for isToCome, want := range map[bool]string{true: "a 1/3, b 6/6, c 1/3, d 1/3 later", false: "a 1/3, b 2/6, c 1/3, d 1/3 later"} {
+		if got := describe(l.WithWholeAwaitedParts(func(*kinds.Part) bool { return isToCome })); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}

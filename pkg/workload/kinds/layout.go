@@ -53,7 +53,7 @@ type Part struct {
 	// Stage says when the pods are created.
 	Stage Stage
 
-	// DependsOn names the parts that must be ready first. If it is empty, all earlier parts must be.
+	// DependsOn names the parts that must be ready first. If it is empty and the stage is AfterReady, all earlier parts must be.
 	DependsOn []string
 
 	// Template is set only if some pods of the gang are created later than others, and the object has a valid template.

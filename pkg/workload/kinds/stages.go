@@ -72,12 +72,9 @@ func (p *Part) readStage(role role, isFirst bool) {
 	switch {
 	case isFirst:
 	case slices.ContainsFunc(role.StartsLater, role.holds):
-		p.Stage = AfterFinished
+		p.Stage, p.DependsOn = AfterFinished, readyDependencies(role)
 	case slices.ContainsFunc(role.StartsWhenReady, role.holds):
-		p.Stage = AfterReady
-		for _, name := range role.all(role.DependsOn) {
-			p.DependsOn = append(p.DependsOn, strings.ToLower(name.text()))
-		}
+		p.Stage, p.DependsOn = AfterReady, readyDependencies(role)
 	}
 	if key := role.at(role.ExclusiveTopology...).text(); key != "" && !slices.ContainsFunc(role.NotExclusive, role.holds) {
 		p.exclusive = exclusive{nodeLabel: key, podLabel: role.ExclusiveLabel}
