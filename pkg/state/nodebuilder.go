@@ -69,7 +69,7 @@ func (b *nodeBuilder) addNodes() []*snapshot.Node {
 
 // snapshotNode converts a node.
 func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
-	member := b.groups.memberOf(object)
+	member, group := b.groups.memberOf(object), b.groups.groupOf(object)
 	byPlugin := fit.WholeGPUs(object.Status.Allocatable)
 	object, resourceSlices := b.devices.withDevices(b.snapshot, object)
 	allocatable, maxPods := fit.Allocatable(object)
@@ -79,7 +79,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 		GPUsByClaim:    whole > 0 && byPlugin == 0,
 		HasMIG:         allocatable.MilliGPU > whole,
 		Name:           object.Name,
-		Group:          member.group,
+		Group:          group,
 		InstanceID:     member.instance,
 		Object:         object,
 		Class:          fit.NodeClass(object, resourceSlices...),
@@ -90,7 +90,10 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 		Interruption:   interruptionOf(object),
 		Draining:       hasTaint(object, v1alpha1.DrainingTaint) || b.assumed.isDraining(object),
 		RemovalBlocked: ScaleDownDisabledBy(object),
-		GPUMemory:      b.gpus.gpuMemoryOf(object, member.group),
+		GPUMemory:      b.gpus.gpuMemoryOf(object, group),
+	}
+	if group != member.group { // The provider lists no instances.
+		n.InstanceID = object.Name
 	}
 	var starting []string
 	n.Pods, n.UnheldGPUs, starting = checkHolders(n.Pods)
@@ -103,11 +106,6 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	n.Interruption = cmp.Or(n.Interruption, b.deletionNotice(n), b.replacementNotice(n, member))
 	n.SparedPods = sparedPods(n)
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
-	if n.Group == "" {
-		if group := b.groupByLabels(object); group != "" {
-			n.Group, n.InstanceID = group, object.Name
-		}
-	}
 	n.Price, n.PriceAssumed = b.groups.nodePrice(n)
 	n.UnusableReason = b.unusableReason(object, n)
 	if member.terminating {

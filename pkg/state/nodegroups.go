@@ -54,6 +54,14 @@ func (c *cloudCache) memberOf(n *corev1.Node) member {
 	return c.members[n.Spec.ProviderID]
 }
 
+// groupOf returns the node group of a node, or "" if it has none. The nodes of an external autoscaler are known only by their labels.
+func (c *cloudCache) groupOf(n *corev1.Node) string {
+	if group := c.memberOf(n).group; group != "" {
+		return group
+	}
+	return c.groupByLabels(n)
+}
+
 // SetGroups records node groups as the cloud lists them.
 func (c *cloudCache) SetGroups(groups []cloud.NodeGroup) {
 	c.change(func() {

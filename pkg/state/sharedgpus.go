@@ -56,7 +56,7 @@ func (c *gpuCache) setSharedGPUs(p *snapshot.Pod, r sharing.Request) {
 	if r.Memory > 0 {
 		ofGPU := c.leastMemory
 		if node := c.nodes.byName[p.Node]; node != nil {
-			ofGPU = c.gpuMemoryOf(node, c.groups.memberOf(node).group)
+			ofGPU = c.gpuMemoryOf(node, c.groups.groupOf(node))
 		}
 		part = snapshot.PartOfGPU(r.Memory, ofGPU)
 	}
@@ -130,7 +130,7 @@ func (c *gpuCache) GPUPortion(pod types.UID, node string) string {
 	}
 	part := p.sharedGPUs.MilliGPU
 	if p.sharedGPUs.Memory > 0 {
-		part = snapshot.PartOfGPU(p.sharedGPUs.Memory, c.gpuMemoryOf(n, c.groups.memberOf(n).group))
+		part = snapshot.PartOfGPU(p.sharedGPUs.Memory, c.gpuMemoryOf(n, c.groups.groupOf(n)))
 	}
 	return strconv.FormatFloat(float64(max(part, 10))/1000, 'f', 2, 64) // KAI Scheduler uses two digits too.
 }
@@ -194,7 +194,7 @@ func (c *gpuCache) updateLeastMemory() {
 		}
 	}
 	for node := range nodes {
-		add(c.gpuMemoryOf(node, c.groups.memberOf(node).group))
+		add(c.gpuMemoryOf(node, c.groups.groupOf(node)))
 	}
 	for _, g := range c.groups.observed {
 		add(g.Template.GPUMemory)

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -38,7 +37,7 @@ func (b *groupBuilder) observeZoneLabels(nodes *nodeCache) {
 	}
 	for name := range changed {
 		if n := nodes.byName[name]; n != nil {
-			b.groupHistory.zoneLabels.observe(n.Labels, cmp.Or(b.groups.memberOf(n).group, b.groupByLabels(n)))
+			b.groupHistory.zoneLabels.observe(n.Labels, b.groups.groupOf(n))
 		}
 	}
 }

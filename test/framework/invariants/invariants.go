@@ -17,6 +17,7 @@ import (
 	"k8s.io/klog/v2"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpu/dra"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
@@ -482,7 +483,8 @@ func (w *objects) gpuMemory(node string) int64 {
 		}
 	}
 	if g := w.GroupOf(node); g != nil {
-		return g.Shape.GPUMemory
+		declared, _ := catalog.Lookup(g.InstanceType) // For an external autoscaler, the instance type is all that is known.
+		return cmp.Or(g.Shape.GPUMemory, declared.GPUMemory)
 	}
 	return 0
 }
