@@ -110,7 +110,6 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 		return err
 	}
 	manager.withAllNames(cmd.Context(), statuses)
-	manager.withAllLimits(cmd.Context(), statuses)
 	return printWithRequests(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), statuses)
 }
 

@@ -11,10 +11,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 func TestStateOfCapacityRequest(t *testing.T) {
@@ -94,19 +92,6 @@ func TestEveryPartHasOneSentencePerLine(t *testing.T) {
 `
 	if !strings.HasSuffix(out.String(), want) {
 		t.Errorf("got\n%s\nwant%s", &out, want)
-	}
-}
-
-func TestExplainAdoptsTheAdviceOfStatus(t *testing.T) {
-	tooBig := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "too-big"}
-	other := snapshot.ObjectRef{Kind: "RayCluster", Namespace: "ml", Name: "other"}
-	statuses := []plan.Status{{Gang: tooBig, Reason: plan.ExceedsLimit}, {Gang: other, Reason: plan.ExceedsLimit}}
-	adoptAdvice(statuses, []overview.Problem{{
-		Class: overview.KeepsWaiting, Cause: message.Spans{{Object: tooBig.Object()}},
-		Help: message.Spans{{Text: "Raise three limits"}}, Command: message.Spans{{Text: "kubectl patch"}},
-	}})
-	if statuses[0].Advice.String() != "Raise three limits" || !statuses[1].Advice.IsZero() {
-		t.Errorf("got %+v", statuses)
 	}
 }
 

@@ -1,12 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -40,6 +38,8 @@ type queueExplanation struct {
 	hasAllLimits bool
 	// noPurchases has the reasons why capmgr never buys nodes for the queue. They are among the notes too.
 	noPurchases []string
+	// belowQuota has the limits that let capmgr buy only a part of the quota.
+	belowQuota []string
 	// cheapest is the node group with the lowest price. It is nil unless the configuration has the prices of all groups.
 	cheapest *v1alpha1.NodeGroup
 }
@@ -103,19 +103,18 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 		cheapest:      cheapestGroup(config),
 	}
 	var path []string
-	annotated, hasBudget := false, false
 	for next := name; next != "" && !slices.Contains(path, next); next = queues[next].Spec.ParentQueue {
 		path = append(path, next)
 		if queues[next] == nil {
 			e.Notes = append(e.Notes, "Its ancestor "+lint.QuoteIfInvalid(next)+" does not exist, or you may not read it")
 			break
 		}
-		annotated = e.addQueue(queues[next]) || annotated
-		hasBudget = e.addBudget(queues[next]) || hasBudget
+		e.addQueue(queues[next])
 		e.addIdlePolicy(queues[next])
 	}
 	e.addMistakes(q, queues)
-	e.addConfiguration(config, path, annotated, hasBudget)
+	e.addScalingLimits(path, queues, config)
+	e.addConfiguration(config, path)
 	e.path, e.hasAllLimits = path, config != nil && queues[path[len(path)-1]] != nil
 	return e
 }
@@ -168,46 +167,19 @@ func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queu
 	}
 }
 
-// addQueue adds the limits in a Queue, and reports whether it has the annotation that limits purchases.
-func (e *queueExplanation) addQueue(q *queuev2.Queue) bool {
+// addQueue adds the limits in the spec of a Queue, and repeats the manager's warning about its budgets.
+func (e *queueExplanation) addQueue(q *queuev2.Queue) {
 	r := ptr.Deref(q.Spec.Resources, queuev2.QueueResources{})
 	for k, limit := range []float64{r.GPU.Limit, r.CPU.Limit, r.Memory.Limit} {
 		if limit != queuev2.Unlimited {
 			addLimit(e, "spec.resources."+[]string{"gpu", "cpu", "memory"}[k]+".limit", &limit, "queue "+q.Name)
 		}
 	}
-	text, annotated := q.Annotations[v1alpha1.ScalingAnnotation]
-	if !annotated {
-		return false
-	}
-	place := "annotation " + v1alpha1.ScalingAnnotation + " of queue " + q.Name
-	if s, err := v1alpha1.ParseScalingAnnotation(text); err != nil {
-		e.Notes = append(e.Notes, fmt.Sprintf("No nodes are bought for it, because the %s is invalid: %v", place, err))
-	} else {
-		e.addScaling(s, "", place)
-	}
-	return true
-}
-
-// addBudget adds the monthly budget in the annotation of a Queue, and reports whether there is one. It also repeats the
-// manager's warning about any budget of the queue.
-func (e *queueExplanation) addBudget(q *queuev2.Queue) bool {
 	for _, c := range q.Status.Conditions {
 		if c.Type == queuev2.QueueOverBudget && c.Message != "" {
 			e.Notes = append(e.Notes, c.Message)
 		}
 	}
-	text, annotated := q.Annotations[v1alpha1.MaxMonthlyCostAnnotation]
-	if !annotated {
-		return false
-	}
-	place := "annotation " + v1alpha1.MaxMonthlyCostAnnotation + " of queue " + q.Name
-	if amount, err := v1alpha1.ParseDollars(text); err != nil {
-		e.Notes = append(e.Notes, fmt.Sprintf("No nodes are bought for it, because the %s is invalid: %v", place, err))
-	} else {
-		addScalingLimit(e, "maxMonthlyCost", &amount, place)
-	}
-	return true
 }
 
 // addIdlePolicy adds the idle policy in the annotation of a Queue.
@@ -239,94 +211,16 @@ func (e *queueExplanation) addIdleFields(p *v1alpha1.IdlePolicy, prefix, place s
 	}
 }
 
-func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []string, annotated, hasBudget bool) {
+func (e *queueExplanation) addConfiguration(config *v1alpha1.Config, path []string) {
 	if config == nil {
 		e.Notes = append(e.Notes, "The configuration of capmgr could not be read, and may have more limits")
 		return
 	}
 	const place = "configuration"
-	configured := false
 	for _, name := range path {
-		if s := config.Queues[name].Scaling; s != nil {
-			configured = true
-			e.addScaling(s, "queues."+name+".scaling.", place)
-		}
 		e.addIdleFields(config.Queues[name].IdlePolicy, "queues."+name+".", place)
 	}
 	e.addIdleFields(config.Defaults.IdlePolicy, "defaults.", place)
-	switch {
-	case len(config.NodeGroups) == 0:
-		e.addNoPurchases("the configuration has no node groups")
-	case configured:
-	case config.Defaults.Scaling != nil:
-		defaults := *config.Defaults.Scaling
-		if annotated {
-			defaults = v1alpha1.Scaling{MaxMonthlyCost: defaults.MaxMonthlyCost, NodeGroups: defaults.NodeGroups}
-		}
-		if hasBudget {
-			defaults.MaxMonthlyCost = nil
-		}
-		e.addScaling(&defaults, "defaults.scaling.", place)
-	case !annotated && !hasBudget:
-		e.addNoPurchases("it has no annotation " + v1alpha1.ScalingAnnotation + ", and no scaling in the configuration")
-	}
-	e.addHourlyLimit("limits.maxHourlyCost", config.Limits.MaxHourlyCost, place)
-	addScalingLimit(e, "limits.maxMonthlyCost", config.Limits.MaxMonthlyCost, place)
-	addScalingLimit(e, "limits.maxNodes", config.Limits.MaxNodes, place)
-	addScalingLimit(e, "limits.maxNewNodesPerHour", config.Limits.MaxNewNodesPerHour, place)
-}
-
-func (e *queueExplanation) addScaling(s *v1alpha1.Scaling, prefix, place string) {
-	addScalingLimit(e, prefix+"maxGPUs", s.MaxGPUs, place)
-	e.addHourlyLimit(prefix+"maxHourlyCost", s.MaxHourlyCost, place)
-	addScalingLimit(e, prefix+"maxNewNodesPerHour", s.MaxNewNodesPerHour, place)
-	addScalingLimit(e, prefix+"maxMonthlyCost", s.MaxMonthlyCost, place)
-	for _, group := range slices.Sorted(maps.Keys(s.MaxNodes)) {
-		addLimit(e, prefix+"maxNodes."+group, new(s.MaxNodes[group]), place)
-	}
-	if len(s.NodeGroups) > 0 {
-		addLimit(e, prefix+"nodeGroups", new(strings.Join(s.NodeGroups, ", ")), place)
-	}
-}
-
-func (e *queueExplanation) addNoPurchases(reason string) {
-	e.noPurchases = append(e.noPurchases, reason)
-	e.Notes = append(e.Notes, "No nodes are bought for it: "+reason)
-}
-
-// cheapestGroup returns the node group with the lowest price. It returns nil if any price is left to the provider.
-func cheapestGroup(config *v1alpha1.Config) *v1alpha1.NodeGroup {
-	hasNoPrice := func(g v1alpha1.NodeGroup) bool { return g.HourlyPrice == nil }
-	if config == nil || len(config.NodeGroups) == 0 || slices.ContainsFunc(config.NodeGroups, hasNoPrice) {
-		return nil
-	}
-	return new(slices.MinFunc(config.NodeGroups, func(a, b v1alpha1.NodeGroup) int { return cmp.Compare(*a.HourlyPrice, *b.HourlyPrice) }))
-}
-
-// addHourlyLimit is like addScalingLimit, for a limit that also forbids all purchases if it is below the price of every node.
-func (e *queueExplanation) addHourlyLimit(field string, limit *v1alpha1.Dollars, place string) {
-	addScalingLimit(e, field, limit, place)
-	if limit != nil && e.cheapest != nil && *limit > 0 && *limit < *e.cheapest.HourlyPrice {
-		e.addNoPurchases(fmt.Sprintf("%s in the %s is %s, but the cheapest node, from node group %s, costs %s dollars per hour. "+
-			"Raise that limit", field, place, limit, e.cheapest.Name, e.cheapest.HourlyPrice))
-	}
-}
-
-// addScalingLimit is like addLimit, for a limit that forbids all purchases if it is zero.
-func addScalingLimit[T any](e *queueExplanation, field string, value *T, place string) {
-	addLimit(e, field, value, place)
-	if value == nil {
-		return
-	}
-	if amount, err := strconv.ParseFloat(fmt.Sprint(*value), 64); err != nil || amount > 0 {
-		return
-	}
-	remedy := "Raise that limit"
-	if strings.HasPrefix(field, "defaults.") && !strings.HasSuffix(field, "maxMonthlyCost") {
-		remedy = fmt.Sprintf("To replace the defaults, give the queue a limit of its own: "+
-			"kubectl annotate queues.scheduling.run.ai %s %s='{maxGPUs: %.0f}'", e.Name, v1alpha1.ScalingAnnotation, max(1, e.QuotaGPUs))
-	}
-	e.addNoPurchases(fmt.Sprintf("%s in the %s is 0. %s", field, place, remedy))
 }
 
 // addLimit adds a limit if it is set.
@@ -334,4 +228,9 @@ func addLimit[T any](e *queueExplanation, field string, value *T, place string) 
 	if value != nil {
 		e.Limits = append(e.Limits, queueLimit{field, fmt.Sprint(*value), place})
 	}
+}
+
+// LimitsBelowQuota describes the limits that let capmgr buy some, but not all, of the GPUs that a queue is guaranteed.
+func LimitsBelowQuota(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) []string {
+	return explanationOf(name, queues, config).belowQuota
 }

@@ -148,7 +148,7 @@ func ofOwner(ctx context.Context, c cluster, namespace string, target Target) ([
 		return all, nil
 	}
 	v := plan.ForController(refOf(o.GroupVersionKind(), o), pods)
-	if names := schedulersOf(below); len(names) > 1 && !strings.Contains(v.Message.String(), "split between") {
+	if names := schedulersOf(below); len(names) > 1 && v.Reason != plan.UnmanagedPods { // That status already names the scheduler.
 		v.Message = v.Message.And("it is split between schedulers: %s", strings.Join(names, " and "))
 	}
 	if v.Provisional {

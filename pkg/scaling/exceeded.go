@@ -2,9 +2,20 @@ package scaling
 
 import (
 	"cmp"
+	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
+
+// ID identifies the limit in a status.
+func (e *ExceededLimit) ID() plan.ScalingLimit {
+	id := plan.ScalingLimit{Field: e.Kind.Field(), Queue: e.Queue}
+	if e.Kind.IsPerGroup() {
+		id.NodeGroup = e.Group.Name
+	}
+	return id
+}
 
 // Needed returns how much of the limit the nodes would use, in the unit of Used.
 func (e *ExceededLimit) Needed() int64 {
@@ -155,4 +166,15 @@ func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count 
 		}
 	}
 	return all
+}
+
+// NeverAllow reports whether any limit would refuse some nodes for a queue even if nothing else counted against it.
+func (l *Limits) NeverAllow(queue string, g *snapshot.NodeGroup, count int) bool {
+	all := slices.Concat(l.exceededOfCluster(g, count), l.exceededOfQueues(l.pathOf(queue), g, count, l.usedForPurchase))
+	return slices.ContainsFunc(all, func(e ExceededLimit) bool {
+		if e.ProviderLimit != "" { // Allowed is only what the other node groups have left.
+			return slices.ContainsFunc(g.ProviderLimits, func(p snapshot.ProviderLimit) bool { return p.PerNode*int64(count) > p.Max })
+		}
+		return e.IsExceededAlone()
+	})
 }

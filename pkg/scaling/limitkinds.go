@@ -3,6 +3,7 @@ package scaling
 import (
 	"fmt"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -154,4 +155,17 @@ func (u Unit) Value(amount int64) string {
 		return fmt.Sprint(roundedUp(1000))
 	}
 	return fmt.Sprint(amount)
+}
+
+// Format prints an amount with its unit, as in "2 GPUs".
+func (u Unit) Format(amount int64) string {
+	switch u {
+	case DollarsPerHour:
+		return snapshot.Dollars(amount).String() + "/h"
+	case DollarsPerMonth:
+		return snapshot.Dollars(amount).String()
+	case GPUs:
+		return snapshot.GPU.Format(amount)
+	}
+	return plan.Count(int(amount), "node")
 }

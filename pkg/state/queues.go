@@ -15,6 +15,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/configured"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -93,8 +94,8 @@ func (c *queueCache) convertQueues(now time.Time) []*snapshot.Queue {
 			Invalid:           c.invalidAncestors(q),
 			SmallFirst:        c.config.Scheduling.QueueOrder != v1alpha1.FIFO,
 		}
-		out.Scaling = annotatedLimits(q.Annotations, c.config.NodeGroups)
-		out.MonthlyBudget = annotatedBudget(q.Annotations)
+		out.Scaling = configured.AnnotatedLimits(q.Annotations, c.config)
+		out.MonthlyBudget = configured.AnnotatedBudget(q.Annotations)
 		if out.Invalid == "" {
 			out.DisruptionBudgetTimeout = c.disruptionBudgetTimeout(q)
 			c.setReclaim(out)

@@ -112,7 +112,7 @@ func keepersOf(s *snapshot.Snapshot, g *snapshot.NodeGroup) (settings []string) 
 		settings = append(settings, fmt.Sprintf("the group's minimum of %d", g.Min))
 	}
 	for _, queue := range slices.Sorted(maps.Keys(s.PurchaseLimits)) {
-		if l := s.PurchaseLimits[queue]; l.MinGPUs > 0 && (len(l.NodeGroups) == 0 || slices.Contains(l.NodeGroups, g.Name)) {
+		if l := s.PurchaseLimits[queue]; l.MinGPUs > 0 && scaling.MayBuyFrom(s, queue, g.Name) {
 			settings = append(settings, fmt.Sprintf("minGPUs of queue %s (%d)", queue, l.MinGPUs))
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/configured"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
@@ -99,6 +100,33 @@ func TestRaiseKeepsTheOtherLimitsOfAnAnnotation(t *testing.T) {
 		got := withRaise(before, scaling.Raise{ExceededLimit: limit, To: c.to})
 		if _, err := v1alpha1.ParseScalingAnnotation(got); got != c.want || err != nil {
 			t.Errorf("got %s (error %v), want %s", got, err, c.want)
+		}
+	}
+}
+
+// This fails for a row of the table of limits whose field is not in the configuration, or does not reach the snapshot.
+func TestEveryLimitCanBeRaised(t *testing.T) {
+	const to = 3_000_000
+	for kind := range scaling.NumLimitKinds {
+		config := &v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g"}}}
+		for _, queue := range []string{"", "team"} {
+			limit := scaling.ExceededLimit{Kind: kind, Queue: queue, Group: &snapshot.NodeGroup{Name: "g"}}
+			raiseIn(config, scaling.Raise{ExceededLimit: limit, To: to})
+		}
+		s := &snapshot.Snapshot{}
+		configured.AddLimits(s, config)
+		limits := s.PurchaseLimits["team"]
+		got, isSet := kind.OfQueue(&limits, "g")
+		switch {
+		case kind == scaling.MaxNodesOfGroup:
+			got = int64(*config.NodeGroups[0].MaxNodes)
+		case kind == scaling.NotConfigured:
+			got, _ = scaling.MaxGPUsOfQueue.OfQueue(&limits, "g")
+		case !isSet:
+			got, _ = kind.OfCluster(&s.Limits)
+		}
+		if got != to {
+			t.Errorf("limit %d (%s): got %d, want %d", kind, kind.Field(), got, to)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
@@ -102,12 +103,13 @@ func candidatesFor(in overview.Input, cluster *simulate.ClusterSnapshot, id snap
 	if g == nil {
 		return nil
 	}
-	limit := raiseGPULimits(in, g)
+	remedy := whatif.RemedyFor(in.Snapshot, in.Plan, g)
+	limit := raiseGPULimits(in, remedy)
 	if len(limit.edits) > 0 {
 		all = append(all, []candidate{limit})
 	}
 	var purchases []candidate
-	for _, c := range allowPurchases(in, cluster, g) {
+	for _, c := range allowPurchases(in, cluster, g, remedy.Scaling) {
 		purchases = append(purchases, limit.and(c))
 	}
 	all = append(all, purchases)

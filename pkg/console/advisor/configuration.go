@@ -2,7 +2,9 @@ package advisor
 
 import (
 	"cmp"
-	"math"
+	"encoding/json"
+	"fmt"
+	"slices"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -10,41 +12,22 @@ import (
 
 // raiseIn raises a limit in a configuration. It leaves the limits of the cloud alone, so a simulation still meets them.
 func raiseIn(config *v1alpha1.Config, r scaling.Raise) {
-	count := func(n int64) *int32 { return new(int32(min(n, math.MaxInt32))) } //nolint:gosec // It is capped, and never negative.
-	dollars := new(v1alpha1.Dollars(r.To))
-	if r.Queue == "" {
-		switch r.Kind {
-		case scaling.MaxNodesOfGroup:
-			for k, group := range config.NodeGroups {
-				if group.Name == r.Group.Name {
-					config.NodeGroups[k].MaxNodes = count(r.To)
-				}
-			}
-		case scaling.MaxNodesOfCluster:
-			config.Limits.MaxNodes = count(r.To)
-		case scaling.MaxNewNodesPerHour:
-			config.Limits.MaxNewNodesPerHour = count(r.To)
-		case scaling.MaxHourlyCost:
-			config.Limits.MaxHourlyCost = dollars
-		case scaling.MaxMonthlyCost:
-			config.Limits.MaxMonthlyCost = dollars
+	var section any = &config.Limits
+	value := r.Value()
+	switch {
+	case r.Kind == scaling.MaxNodesOfGroup:
+		k := slices.IndexFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == r.Group.Name })
+		if k < 0 {
+			return
 		}
-		return
+		section = &config.NodeGroups[k]
+	case r.Kind.IsPerGroup():
+		section, value = scalingOf(config, r), fmt.Sprintf("{%q: %s}", r.Group.Name, value)
+	case r.Queue != "":
+		section = scalingOf(config, r)
 	}
-	switch limits := scalingOf(config, r); r.Kind {
-	case scaling.MaxNodesOfQueue:
-		if limits.MaxNodes != nil {
-			limits.MaxNodes[r.Group.Name] = *count(r.To)
-		}
-	case scaling.MaxNewNodesPerHour:
-		limits.MaxNewNodesPerHour = count(r.To)
-	case scaling.MaxHourlyCost:
-		limits.MaxHourlyCost = dollars
-	case scaling.MaxMonthlyCost:
-		limits.MaxMonthlyCost = dollars
-	default:
-		limits.MaxGPUs = count((r.To + 999) / 1000)
-	}
+	// Decoding keeps all other fields. If the configuration cannot hold the value, the simulation shows that the change does not help.
+	_ = json.Unmarshal(fmt.Appendf(nil, "{%q: %s}", r.Kind.Field(), value), section)
 }
 
 // scalingOf returns the entry that has the limit of a queue. It adds one for a queue that may not buy anything yet.

@@ -23,8 +23,8 @@ import (
 )
 
 // raiseGPULimits raises the GPU limits of the queue and its ancestors as far as a gang needs. The result is empty if they suffice.
-func raiseGPULimits(in overview.Input, g *snapshot.Gang) (all candidate) {
-	for _, r := range whatif.QueueRaises(in.Snapshot, in.Plan, g) {
+func raiseGPULimits(in overview.Input, remedy whatif.Remedy) (all candidate) {
+	for _, r := range remedy.Queues {
 		if r.Resource != snapshot.GPU || r.IsQuota {
 			continue
 		}
@@ -45,9 +45,8 @@ func raiseGPULimits(in overview.Input, g *snapshot.Gang) (all candidate) {
 // allowPurchases returns alternatives that let capmgr buy nodes for a gang.
 //
 // The first one raises each limit by the amount that package whatif has found. That may be too little, because whatif ignores
-// selectors, taints and other waiting gangs. The second one therefore lifts all limits, and names no amount.
-func allowPurchases(in overview.Input, cluster *simulate.ClusterSnapshot, g *snapshot.Gang) (alternatives []candidate) {
-	raises := slices.Concat(whatif.ScalingRaises(in.Snapshot, []*snapshot.Gang{g}), whatif.BudgetRaises(in.Snapshot, g.Queue))
+// pod affinities, volumes and other waiting gangs. The second one therefore lifts all limits, and names no amount.
+func allowPurchases(in overview.Input, cluster *simulate.ClusterSnapshot, g *snapshot.Gang, raises []scaling.Raise) (alternatives []candidate) {
 	if len(raises) > 0 {
 		c := annotateQueues(cluster, raises)
 		c.name, c.configured = nameOf(raises), slices.DeleteFunc(slices.Clone(raises), isAnnotated)
@@ -89,8 +88,10 @@ func nameOf(raises []scaling.Raise) message.Text {
 			name = message.Format("Let the cluster grow to %s", plan.Count(int(r.To), "node"))
 		case scaling.MaxNodesOfGroup:
 			name = message.Format("Let node group %s grow to %s", r.Group.Name, plan.Count(int(r.To), "node"))
-		default:
+		case scaling.MaxNodesOfQueue:
 			name = message.Format("Let %s have %s of %s", owner, plan.Count(int(r.To), "node"), r.Group.Name)
+		default:
+			name = message.Format("Set %s", overview.Settings([]scaling.Raise{r}))
 		}
 		names = append(names, name)
 	}
@@ -111,7 +112,7 @@ func annotateQueues(cluster *simulate.ClusterSnapshot, raises []scaling.Raise) (
 			switch {
 			case !isAnnotated(r) || r.Queue != q.Name:
 			case r.Source == scaling.InBudgetAnnotation:
-				changed[v1alpha1.MaxMonthlyCostAnnotation] = whatif.Value(r)
+				changed[v1alpha1.MaxMonthlyCostAnnotation] = r.Value()
 			default:
 				const key = v1alpha1.ScalingAnnotation
 				changed[key] = withRaise(cmp.Or(changed[key], q.Annotations[key]), r)
@@ -136,17 +137,10 @@ func withRaise(annotation string, r scaling.Raise) string {
 	limits := map[string]any{}
 	_ = yaml.Unmarshal([]byte(annotation), &limits) // An invalid annotation has no limits to keep.
 	value := json.Number(r.Value())
-	switch r.Kind {
-	case scaling.MaxHourlyCost:
-		limits["maxHourlyCost"] = value
-	case scaling.MaxNewNodesPerHour:
-		limits["maxNewNodesPerHour"] = value
-	case scaling.MaxNodesOfQueue:
-		if byGroup, ok := limits["maxNodes"].(map[string]any); ok {
-			byGroup[r.Group.Name] = value
-		}
-	default:
-		limits["maxGPUs"] = value
+	if byGroup, ok := limits[r.Kind.Field()].(map[string]any); ok {
+		byGroup[r.Group.Name] = value
+	} else if !r.Kind.IsPerGroup() {
+		limits[r.Kind.Field()] = value
 	}
 	var fields []string
 	for _, name := range slices.Sorted(maps.Keys(limits)) {

@@ -2,13 +2,11 @@ package overview
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
@@ -19,8 +17,10 @@ func FullAdvice(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message
 	switch status.Reason {
 	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
 		return message.Sentences(status.Advice, roomInQueues(s, p, status), finishedUserOf(s, status.Obstacle.Limit))
+	case plan.ExceedsLimit:
+		return message.Sentences(status.Advice, roomInQueues(s, p, status))
 	case plan.BudgetExceeded, plan.ScalingLimitReached:
-		return adviceWithValues(s, status)
+		return adviceWithValues(s, p, status)
 	default:
 		return lint.AdviceAmong(s.QueueNames(), status)
 	}
@@ -41,7 +41,8 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 	}
 	var settings []message.Text
 	var queues []string
-	for _, r := range whatif.QueueRaises(s, p, gangs...) {
+	remedy := whatif.RemedyFor(s, p, gangs...)
+	for _, r := range remedy.Queues {
 		field, value := queueField(r)
 		settings = append(settings, message.Format("spec.resources.%s.%s of %s to %s", r.Resource, field, message.Queue(r.Queue), value))
 		queues = append(queues, r.Queue)
@@ -54,12 +55,8 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 		whom = "everything that waits for this setting"
 	}
 	text := forReadersOf(message.Format("To make room for %s, set %s", whom, message.List(settings...)), queues...)
-	own := slices.DeleteFunc(slices.Clone(gangs), func(other *snapshot.Gang) bool { return other.Queue != g.Queue })
-	if raises := whatif.ScalingRaises(s, own); len(raises) > 0 {
-		purchases := message.Sentences(message.Format("To buy the nodes, also set %s", Settings(raises)), assumption(own...))
-		text = message.Sentences(text, forReadersOf(purchases, append(queues, ownersOf(raises)...)...))
-	}
-	return message.Sentences(text, lackOfNodes(s, gangs))
+	purchases := forReadersOf(scalingText("To buy the nodes, also set", remedy), append(queues, ownersOf(remedy.Scaling)...)...)
+	return message.Sentences(text, purchases, lackOfNodes(remedy))
 }
 
 // finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.
@@ -76,21 +73,16 @@ func finishedUserOf(s *snapshot.Snapshot, limit plan.QueueLimit) message.Text {
 }
 
 // adviceWithValues adds to the advice of a status how high the limits on purchases would have to be.
-func adviceWithValues(s *snapshot.Snapshot, status *plan.Status) message.Text {
+func adviceWithValues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message.Text {
 	g := s.Gang(status.Gang.GangID())
 	if g == nil {
 		return status.Advice
 	}
-	raises := slices.Concat(whatif.ScalingRaises(s, []*snapshot.Gang{g}), whatif.BudgetRaises(s, g.Queue))
-	if len(raises) == 0 {
-		return status.Advice
-	}
-	values := message.Format("To buy its nodes, set %s", Settings(raises))
-	if setting := explain.Setting(&raises[0].ExceededLimit); len(raises) == 1 && strings.HasSuffix(status.Advice.String(), setting.String()) {
-		values = message.Format("The suggested value is %s", valueWithUnit(raises[0]))
-	}
-	if raises[0].Kind != scaling.MaxMonthlyCost { // Budgets come last, and their values do not depend on the number of nodes.
-		values = message.Sentences(values, assumption(g))
+	remedy := whatif.RemedyFor(s, p, g)
+	raises, values := remedy.Scaling, scalingText("To buy its nodes, set", remedy)
+	adviceNamesIt := len(raises) == 1 && raises[0].ID() == status.Obstacle.ScalingLimit && !status.Obstacle.NeedsAction
+	if adviceNamesIt && !status.Advice.IsZero() {
+		values = message.Sentences(message.Format("The suggested value is %s", valueWithUnit(raises[0])), assumption(remedy))
 	}
 	return message.Sentences(status.Advice, forReadersOf(values, ownersOf(raises)...))
 }

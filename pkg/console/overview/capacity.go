@@ -2,7 +2,6 @@ package overview
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -39,18 +38,17 @@ func (f *finder) waitForCloud(w waiter) {
 	})
 }
 
-// nodeGroupsOf returns the node groups that a queue may use, or nil if it may use all of them. configuredFor is the queue whose
-// configuration entry lists them, or empty if they come from the defaults.
-func (f *finder) nodeGroupsOf(queue string) (names []string, configuredFor string) {
-	for q := range f.Snapshot.Ancestry(queue) {
-		if limits, ok := f.Snapshot.PurchaseLimits[q.Name]; ok {
-			return limits.NodeGroups, q.Name
+// addToLists suggests the configuration that adds a node group to some lists.
+func addToLists(lists []scaling.QueueLimits, group string) suggestion {
+	var entries []string
+	for _, list := range lists {
+		entry := "{scaling: {nodeGroups: [" + strings.Join(list.NodeGroups, ", ") + ", " + group + "]}}"
+		if list.Source == scaling.InDefaults { // No other list applies beside the default one.
+			return suggestToOperators("defaults: " + entry)
 		}
+		entries = append(entries, list.Queue+": "+entry)
 	}
-	if d := f.Snapshot.DefaultPurchaseLimits; d != nil {
-		return d.NodeGroups, ""
-	}
-	return nil, ""
+	return suggest("queues: {"+strings.Join(entries, ", ")+"}", queueObject(lists[0].Queue), ListNodes)
 }
 
 func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
@@ -69,7 +67,6 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 
 // otherGroup suggests another node group that has at least as many GPUs per node, and that the cloud has not refused.
 func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.Text, suggestion) {
-	allowed, queue := f.nodeGroupsOf(all[0].Queue)
 	for _, g := range f.Snapshot.NodeGroups {
 		if g.Template == nil || refused.Template == nil ||
 			g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
@@ -85,13 +82,8 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.
 		if g.Zone != "" && g.Zone != refused.Zone {
 			where += ", in " + g.Zone
 		}
-		if len(allowed) > 0 && !slices.Contains(allowed, g.Name) {
-			groups := strings.Join(append(slices.Clone(allowed), g.Name), ", ")
-			setting := suggestToOperators("defaults: {scaling: {nodeGroups: [" + groups + "]}}")
-			if queue != "" {
-				setting = suggest("queues: {"+queue+": {scaling: {nodeGroups: ["+groups+"]}}}", queueObject(queue), ListNodes)
-			}
-			return forOperators("Let the queue use %s", where), setting
+		if lists := scaling.ListsExcluding(f.Snapshot, all[0].Queue, g.Name); len(lists) > 0 {
+			return forOperators("Let the queue use %s", where), addToLists(lists, g.Name)
 		}
 		if nodes > g.Max {
 			return forOperators("Allow %s of %s", plan.Count(nodes-g.Max, "more node"), where),

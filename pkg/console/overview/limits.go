@@ -21,15 +21,15 @@ func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, 
 		if setting := f.fittingRequest(first.Gang); setting != nil && len(all) == 1 {
 			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
-		settings := settingsText(all, "To buy the nodes, also set", f.scalingRaises(all))
-		help := message.Sentences(message.Plain(advice), settings, lackOfNodes(f.Snapshot, gangsOf(all)))
-		return help, patchQueues(whatif.QueueRaises(f.Snapshot, f.Plan, gangsOf(all)...))
+		r := f.remedyFor(all)
+		settings := message.Private(first.Namespace, scalingText("To buy the nodes, also set", r))
+		return message.Sentences(message.Plain(advice), settings, lackOfNodes(r)), patchQueues(r.Queues)
 	}
 }
 
 // lackOfNodes warns that higher limits may not start some gangs. It is empty if there would be nodes for all of them.
-func lackOfNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) message.Text {
-	if !whatif.LacksNodes(s, gangs) {
+func lackOfNodes(r whatif.Remedy) message.Text {
+	if !r.LacksNodes {
 		return message.Text{}
 	}
 	return message.Plain("Even then, too few suitable nodes are free or can be bought, " +
@@ -39,26 +39,32 @@ func lackOfNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) message.Text {
 // allowPurchases returns the remedy for gangs whose queue is not allowed to buy nodes.
 func (f *finder) allowPurchases(all []waiter) func() (message.Text, suggestion) {
 	return func() (message.Text, suggestion) {
-		raises, first := f.scalingRaises(all), all[0]
+		remedy, first := f.remedyFor(all), all[0]
 		advice := statusText(first.status, first.status.Advice)
-		k := slices.IndexFunc(raises, func(r scaling.Raise) bool { return r.Kind == scaling.NotConfigured })
+		k := slices.IndexFunc(remedy.Scaling, func(r scaling.Raise) bool { return r.Kind == scaling.NotConfigured })
 		if k < 0 {
 			return advice, f.explainCommand(first.Gang)
 		}
-		setting := fmt.Sprintf("queues: {%s: {scaling: {maxGPUs: %s}}}", first.Queue, raises[k].Value())
-		others := settingsText(all, "Also set", slices.Delete(raises, k, k+1))
+		setting := fmt.Sprintf("queues: {%s: {scaling: {maxGPUs: %s}}}", first.Queue, remedy.Scaling[k].Value())
+		remedy.Scaling = slices.Delete(remedy.Scaling, k, k+1)
+		others := message.Private(first.Namespace, scalingText("Also set", remedy))
 		if others.IsZero() {
-			others = assumption(gangsOf(all)...)
+			others = assumption(remedy)
 		}
 		return message.Sentences(advice, others), suggest(setting, queueObject(first.Queue), ListNodes)
 	}
 }
 
-// scalingRaises returns the limits on purchases that are too low for some gangs. If the gangs are in several queues, it
-// considers only the queue of the first one.
-func (f *finder) scalingRaises(all []waiter) []scaling.Raise {
-	inOtherQueue := func(g *snapshot.Gang) bool { return g.Queue != all[0].Queue }
-	return whatif.ScalingRaises(f.Snapshot, slices.DeleteFunc(gangsOf(all), inOtherQueue))
+func (f *finder) remedyFor(all []waiter) whatif.Remedy {
+	return whatif.RemedyFor(f.Snapshot, f.Plan, gangsOf(all)...)
+}
+
+// scalingText lists the scaling limits of a remedy after some opening words. It is empty if there are none.
+func scalingText(opening string, r whatif.Remedy) message.Text {
+	if len(r.Scaling) == 0 {
+		return message.Text{}
+	}
+	return message.Sentences(message.Format("%s %s", opening, Settings(r.Scaling)), assumption(r))
 }
 
 func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
@@ -68,16 +74,9 @@ func gangsOf(all []waiter) (gangs []*snapshot.Gang) {
 	return gangs
 }
 
-func settingsText(all []waiter, begin string, raises []scaling.Raise) message.Text {
-	if len(raises) == 0 {
-		return message.Text{}
-	}
-	return message.Private(all[0].Namespace, message.Sentences(message.Format("%s %s", begin, Settings(raises)), assumption(gangsOf(all)...)))
-}
-
 // assumption says what the suggested values for some gangs do not take into account. It is empty if their pods have no such rules.
-func assumption(gangs ...*snapshot.Gang) message.Text {
-	if !whatif.HasUncheckedRules(gangs...) {
+func assumption(r whatif.Remedy) message.Text {
+	if !r.MayNeedMore {
 		return message.Text{}
 	}
 	return message.Plain("This assumes that pod affinities, topology spread, host ports, volumes and device claims require no further nodes")
@@ -94,13 +93,13 @@ func Settings(raises []scaling.Raise) message.Text {
 
 // valueWithUnit returns the new value of a limit. The unit of a budget is in parentheses, because it must not be copied into the setting.
 func valueWithUnit(r scaling.Raise) string {
-	switch r.Kind {
-	case scaling.MaxHourlyCost:
-		return whatif.Value(r) + " (dollars per hour)"
-	case scaling.MaxMonthlyCost:
-		return whatif.Value(r) + " (dollars per month)"
+	switch r.Kind.Unit() {
+	case scaling.DollarsPerHour:
+		return r.Value() + " (dollars per hour)"
+	case scaling.DollarsPerMonth:
+		return r.Value() + " (dollars per month)"
 	default:
-		return whatif.Value(r)
+		return r.Value()
 	}
 }
 

@@ -28,7 +28,7 @@ func (f *finder) checkBudget(queue string, b *plan.BudgetStatus) {
 	}
 	// A viewer who may not see the queue's name must not see its spending either.
 	cause := b.Warning.Capitalized().Or(message.Plain("Another queue has reached its monthly budget, or is expected to"))
-	p := finding{Class: Wastes, Cause: cause, Help: b.Advice}
+	p := finding{Class: Wastes, Cause: cause, Help: b.Advice, quotesStatus: true}
 	if b.IsSpent() {
 		p.Class, p.Effect = KeepsWaiting, message.Plain("No nodes are bought for it, and no preemptible workloads start")
 	}

@@ -3,7 +3,6 @@ package overview
 import (
 	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -62,6 +61,8 @@ type finding struct {
 	Waiting int
 	Needs   int64
 
+	// quotesStatus is true if Cause includes the message of a status.
+	quotesStatus bool
 	// endUnknown is true if the problem will last until other workloads end, and it is not known when that will be.
 	endUnknown bool
 	// remedy computes Help and Command on demand. It is set when computing them in every cycle would take too long.
@@ -77,7 +78,7 @@ func (p *finding) findRemedy() {
 
 // headline returns the problem in one sentence.
 func (p *finding) headline(now time.Time) message.Text {
-	if strings.Contains(p.Cause.String(), ". ") { // The cause has several sentences, and a suffix would seem to refer to the last one.
+	if p.quotesStatus { // A status may have several sentences, and a suffix would seem to refer to the last one.
 		return p.Cause
 	}
 	text := message.Format("%s (since %s)", p.Cause, Clock(p.Since, now)) // Causes are in the present tense, which "since" cannot follow.

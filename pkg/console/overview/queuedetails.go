@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
 // QueueDetails is a queue with its workloads, and what it has used during the last day.
@@ -57,11 +58,11 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 			out.Hourly += in.Snapshot.GangCost(g.ID)
 		}
 	}
-	if limits := in.Snapshot.PurchaseLimits[name]; limits.MaxHourlyCost != nil {
-		out.Budget = *limits.MaxHourlyCost
-	}
-	if l := in.Snapshot.Queue(name).Scaling; l != nil && l.MaxHourlyCost != nil {
-		out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
+	for l := range scaling.AllLimitsOf(in.Snapshot, in.Snapshot.Path(name)) {
+		isOfChildren := l.Source == scaling.InDefaults && len(below) > 1 // The defaults apply to each leaf queue.
+		if l.Queue == name && l.MaxHourlyCost != nil && !isOfChildren {
+			out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
+		}
 	}
 	out.Headline = fmt.Sprintf("It uses %s, and has %s", snapshot.FormatGPUs(out.Used), plan.Count(out.Waiting, "waiting workload"))
 	if v.Queues {

@@ -24,7 +24,7 @@ func TestQueueMistakes(t *testing.T) {
 			func(q, _ *snapshot.Queue) {
 				q.Scaling = &snapshot.PurchaseLimits{MaxHourlyCost: new(snapshot.Dollars(500_000))}
 			},
-			"cannot afford any node", "costs 5.672 dollars per hour", false},
+			"cannot afford any node", "costs 5.672 dollars per hour", true},
 		"spec": {func(q, _ *snapshot.Queue) { q.Invalid = "its parent is missing" }, "is invalid", "its parent is missing", true},
 		"misspelled key": {func(q, _ *snapshot.Queue) { q.Warnings = []string{"did you mean this?"} },
 			"has no effect", "did you mean this?", false},

@@ -50,11 +50,7 @@ func (f *finder) checkGang(w waiter) {
 		}
 		f.fitsNowhere(w)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		if w.status.Obstacle.NeedsAction {
-			f.waitForAdvice(w)
-			return
-		}
-		f.expected[w.Gang] = true // The limit is doing its job.
+		f.waitForScalingLimit(w)
 	case plan.NoMatchingNodeGroup:
 		f.fitsNowhere(w)
 	default:
@@ -74,13 +70,38 @@ func (f *finder) waitForAdvice(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		first := all[0]
 		return finding{
-			Class:   KeepsWaiting,
-			Cause:   quotedStatus(first, "cannot start"),
-			Help:    statusText(first.status, first.status.Advice),
-			Command: f.explainCommand(first.Gang),
-			Action:  actionOf(first),
+			Class:        KeepsWaiting,
+			Cause:        quotedStatus(first, "cannot start"),
+			quotesStatus: true,
+			Help:         statusText(first.status, first.status.Advice),
+			Command:      f.explainCommand(first.Gang),
+			Action:       actionOf(first),
 		}
 	})
+}
+
+// waitForScalingLimit reports a gang whose nodes a scaling limit refuses, unless the end of other workloads will help.
+func (f *finder) waitForScalingLimit(w waiter) {
+	switch obstacle := w.status.Obstacle; {
+	case obstacle.NeedsAction:
+		f.waitForAdvice(w)
+	case obstacle.ExceedsAlone:
+		f.wait(fmt.Sprintf("exceeds-scaling/%s/%v", w.Queue, obstacle.ScalingLimit), w, f.exceedsScalingLimit)
+	default:
+		f.expected[w.Gang] = true // The limit is doing its job.
+	}
+}
+
+func (f *finder) exceedsScalingLimit(all []waiter) finding {
+	first := all[0]
+	return finding{
+		Class:  KeepsWaiting,
+		Cause:  message.Format("%s exceeds a scaling limit all by itself", workload(first.Ref())),
+		Effect: statusText(first.status, first.status.Message),
+		remedy: func() (message.Text, suggestion) {
+			return statusText(first.status, adviceWithValues(f.Snapshot, f.Plan, first.status)), f.explainCommand(first.Gang)
+		},
+	}
 }
 
 // quotedStatus returns the message of a status after the name of its workload, because the message calls the workload "it".
@@ -90,6 +111,10 @@ func quotedStatus(w waiter, predicate string) message.Text {
 
 // waitForOthers reports a gang that will fit when other gangs have ended.
 func (f *finder) waitForOthers(w waiter) {
+	if w.status.Obstacle.IsBesideEmptyNodes && !f.fitsQuota(w) { // More free nodes would not help.
+		f.waitForAdvice(w)
+		return
+	}
 	if w.status.Reason == plan.PurchasesDisabled {
 		f.wait("full/"+w.Queue, w, func(all []waiter) finding {
 			return finding{
@@ -112,13 +137,20 @@ func (f *finder) waitForOthers(w waiter) {
 	})
 }
 
-// initCommand returns the command that writes a configuration with the node groups of the cluster.
+// fitsQuota reports whether the GPU quota of a queue would cover a gang if nothing else ran there.
+func (f *finder) fitsQuota(w waiter) bool {
+	q, gpus := f.Snapshot.Queue(w.Queue), w.gpus()
+	return q != nil && gpus > 0 && gpus <= q.Quota.Of(snapshot.GPU)
+}
+
+// initCommand returns the command that prints a configuration with the node groups of the cluster. It has no redirection, which could
+// overwrite the configuration that is in use.
 func (f *finder) initCommand() suggestion {
 	cluster := f.Cluster
 	if cluster == "" {
 		cluster = "NAME"
 	}
-	return suggestToOperators(Command("capmgr", "eks", "init", "--cluster", cluster) + " >config.yaml")
+	return suggestToOperators(Command("capmgr", "eks", "init", "--cluster", cluster))
 }
 
 // exceedsLimit reports a gang that is larger than the limit of its queue.
@@ -137,7 +169,7 @@ func (f *finder) exceedsLimit(w waiter) {
 			Class:  KeepsWaiting,
 			Cause:  message.Format("%s the limit of %s", who, message.Queue(limit.Queue)),
 			Effect: message.Plain("The limit is " + snapshot.FormatGPUs(limit.Allowed)),
-			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
+			remedy: f.raiseLimits("Request less, or raise the limit", all),
 		}
 	})
 }
@@ -155,17 +187,18 @@ func (f *finder) waitForLimit(w waiter) {
 		queue.Capitalized(), d.Format(d.Of(use.Allocated)), d.Format(limit.Allowed))
 	if limit.IsQuota {
 		field = "quota"
-		cause = message.Format("Non-preemptible workloads use %s of the quota of %s",
-			d.FormatOf(d.Of(use.NonPreemptible), limit.Allowed), queue)
+		cause = message.Format("%s has only %s of its quota left for non-preemptible workloads",
+			queue.Capitalized(), d.Format(max(0, limit.Allowed-d.Of(use.NonPreemptible))))
 	}
 	id := field + "/" + limit.Queue
 	if d != snapshot.GPU {
 		id += "/" + d.String()
 	}
 	f.wait(id, w, func(all []waiter) finding {
-		class, advice := ResolvesItself, "To end the wait sooner, raise the "+field
+		class, cause, advice := ResolvesItself, cause, "To end the wait sooner, raise the "+field
 		if slices.ContainsFunc(all, func(w waiter) bool { return d.Of(w.minimum()) > limit.Allowed }) { // Waiting does not help.
 			class, advice = KeepsWaiting, "Request less, or raise the "+field
+			cause = message.Format("The %s of %s is %s, which is too small for a waiting workload", field, queue, d.Format(limit.Allowed))
 		}
 		return finding{
 			Class:  class,
@@ -180,9 +213,10 @@ func (f *finder) waitForLimit(w waiter) {
 func (f *finder) waitForMessage(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
 		return finding{
-			Class:  ResolvesItself,
-			Cause:  quotedStatus(all[0], "has to wait"),
-			Action: actionOf(all[0]),
+			Class:        ResolvesItself,
+			Cause:        quotedStatus(all[0], "has to wait"),
+			quotesStatus: true,
+			Action:       actionOf(all[0]),
 		}
 	})
 }

@@ -93,6 +93,8 @@ type Status struct {
 
 	// ETA is when the gang is expected to start, or zero if that is not known.
 	ETA time.Time `json:"eta,omitzero"`
+	// ETAIsRetry is true if ETA is only the time of the next attempt, which may fail as well.
+	ETAIsRetry bool `json:"etaIsRetry,omitempty"`
 	// Reserved is when the gang's reservation starts. Only the former annotation has it.
 	Reserved time.Time `json:"-"`
 
@@ -126,11 +128,20 @@ type Obstacle struct {
 	NeedsAction bool
 	// Limit is the limit or quota of a queue that the gang would exceed. It is zero if there is none.
 	Limit QueueLimit
+	// ScalingLimit is the limit that keeps nodes from being bought. It is zero if there is none.
+	ScalingLimit ScalingLimit
+	// ExceedsAlone is true if the scaling limits would refuse the gang's nodes even if nothing else counted against them.
+	ExceedsAlone bool
+	// IsBesideEmptyNodes is true if the scaling limits keep the gang off empty nodes.
+	IsBesideEmptyNodes bool
 	// RefusedNodeGroup is the node group that the gang would buy from if the cloud had not refused to launch its nodes.
 	RefusedNodeGroup string
 	// FailedAutoscaler names the cluster's own autoscaler if the gang has waited for its nodes in vain.
 	FailedAutoscaler string
 }
+
+// ScalingLimit identifies a scaling limit. Queue is empty for a limit of the cluster, and NodeGroup for a limit on all node groups.
+type ScalingLimit struct{ Field, Queue, NodeGroup string }
 
 // QueueLimit is the limit or quota of one resource of a queue.
 type QueueLimit struct {
@@ -161,7 +172,7 @@ func StatusOf(g *snapshot.Gang) Status {
 func (s *Status) SameAs(o *Status) bool {
 	return s.Reason == o.Reason && s.Message.Equal(o.Message) && s.NextAction.Equal(o.NextAction) &&
 		s.Advice.Equal(o.Advice) && s.ETA.Equal(o.ETA) && s.Provisional == o.Provisional &&
-		s.PreemptedFor.Equal(o.PreemptedFor) && s.Obstacle == o.Obstacle
+		s.PreemptedFor.Equal(o.PreemptedFor) && s.Obstacle == o.Obstacle && s.ETAIsRetry == o.ETAIsRetry
 }
 
 // Unchanged reports whether two statuses say the same about the same objects. It ignores their details.
@@ -174,7 +185,7 @@ func (s *Status) Unchanged(o *Status) bool {
 func (s *Status) For(g *snapshot.Gang) Status {
 	out := StatusOf(g)
 	out.Reason, out.Message, out.NextAction, out.Advice, out.ETA = s.Reason, s.Message, s.NextAction, s.Advice, s.ETA
-	out.Provisional, out.PreemptedFor, out.Obstacle = s.Provisional, s.PreemptedFor, s.Obstacle
+	out.Provisional, out.PreemptedFor, out.Obstacle, out.ETAIsRetry = s.Provisional, s.PreemptedFor, s.Obstacle, s.ETAIsRetry
 	return out
 }
 
@@ -215,9 +226,25 @@ func (s Status) Sentence() string { return string(s.Reason) + ": " + s.Paragraph
 // for it. See Clock for now and layout.
 func (s Status) WithStartTime(now time.Time, layout string) Status {
 	if !s.NextAction.IsZero() && !s.ETA.IsZero() {
-		s.NextAction = message.Format("%s (expected at %s)", s.NextAction, Clock(s.ETA, now, layout))
+		s.NextAction = message.Format("%s (%s at %s)", s.NextAction, s.ETAName(), Clock(s.ETA, now, layout))
 	}
 	return s
+}
+
+// ETAName returns the words that introduce the ETA, as in "expected at 09:00".
+func (s Status) ETAName() string {
+	if s.ETAIsRetry {
+		return "next attempt"
+	}
+	return "expected"
+}
+
+// ExpectedStart returns when the gang is expected to start, or zero if that is not known.
+func (s Status) ExpectedStart() time.Time {
+	if s.ETAIsRetry {
+		return time.Time{}
+	}
+	return s.ETA
 }
 
 // Pending reports whether the status is about work that waits to be scheduled.

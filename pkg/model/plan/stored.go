@@ -18,6 +18,7 @@ type stored struct {
 	NextAction message.Text `json:"nextAction,omitzero"`
 	Advice     message.Text `json:"advice,omitzero"`
 	ETA        string       `json:"eta,omitempty"` // It is in RFC 3339 format, to the second.
+	ETAIsRetry bool         `json:"etaIsRetry,omitempty"`
 
 	// A new leader reads these two back.
 	PreemptedFor message.Text `json:"preemptedFor,omitzero"`
@@ -41,6 +42,7 @@ func (s Status) Text() string {
 		Message:       s.Message,
 		NextAction:    s.NextAction,
 		Advice:        s.Advice,
+		ETAIsRetry:    s.ETAIsRetry,
 		PreemptedFor:  s.PreemptedFor,
 		Warning:       s.Warning,
 		ClauseLengths: clauseLengths{s.Message.ClauseLengths(), s.NextAction.ClauseLengths(), s.Advice.ClauseLengths()},
@@ -69,6 +71,7 @@ func ParseStatus(text string) (Status, error) {
 		Advice:       message.Restore(in.Advice.String(), in.ClauseLengths.Advice),
 		PreemptedFor: in.PreemptedFor,
 		Warning:      in.Warning,
+		ETAIsRetry:   in.ETAIsRetry,
 	}
 	if in.ETA != "" {
 		var err error

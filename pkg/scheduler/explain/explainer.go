@@ -51,7 +51,7 @@ type Explainer struct {
 	places          map[string][]*gang.Info // This has the first waiting gangs of each queue.
 	borrowers       [snapshot.NumDimensions][]*queue.Queue
 	borrowerTexts   map[borrowerKey]message.Text
-	limitUsers      map[limitKey][]scaling.User
+	limitUsers      map[plan.ScalingLimit][]scaling.User
 	limitTexts      map[scaling.ExceededLimit]message.Text
 	raiseTexts      map[scaling.ExceededLimit]message.Text
 	obstacleTexts   obstacleTexts
@@ -68,7 +68,7 @@ func New(d Decision) *Explainer {
 		Decision:      d,
 		places:        map[string][]*gang.Info{},
 		borrowerTexts: map[borrowerKey]message.Text{},
-		limitUsers:    map[limitKey][]scaling.User{},
+		limitUsers:    map[plan.ScalingLimit][]scaling.User{},
 		limitTexts:    map[scaling.ExceededLimit]message.Text{},
 		raiseTexts:    map[scaling.ExceededLimit]message.Text{},
 		obstacleTexts: obstacleTexts{},

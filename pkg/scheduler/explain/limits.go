@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -117,7 +118,7 @@ func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Tex
 	case l.Used == 0:
 	case l.Kind == scaling.MaxHourlyCost:
 		used = fmt.Sprintf(" and already spends %s/h", snapshot.Dollars(l.Used))
-	case l.Kind == scaling.MaxGPUsOfQueue:
+	case l.Kind.Unit() == scaling.GPUs:
 		used = " and already uses " + snapshot.FormatMilli(l.Used)
 	case l.Kind == scaling.MaxNewNodesPerHour:
 		used = fmt.Sprintf(" and has already bought %d", l.Used)
@@ -158,8 +159,10 @@ func allowanceText(l *scaling.ExceededLimit) message.Text {
 		return spentText(l)
 	case scaling.MaxGPUsOfQueue:
 		return message.Format("%s may use at most %s of purchased nodes", whose, snapshot.GPU.Format(l.Allowed))
+	case scaling.MaxNodesOfCluster:
+		return message.Format("%s may have at most %s", whose, plan.Count(int(l.Allowed), "purchased node"))
 	}
-	return message.Format("%s may have at most %s", whose, plan.Count(int(l.Allowed), "purchased node"))
+	return message.Format("%s allows at most %s", Setting(l), l.Kind.Unit().Format(l.Allowed))
 }
 
 // moreNodesText counts the nodes that are needed, as in "2 more nodes with 4 GPUs each".
@@ -187,4 +190,23 @@ func takeoverText(r *facts.Result) message.Text {
 		return message.Text{}
 	}
 	return message.Plain("starting on an empty node counts like buying it, because the GPU quota of its queue does not cover these pods")
+}
+
+// exceedsAlone reports whether no node group would provide the missing nodes even if all other workloads ended.
+func (x *Explainer) exceedsAlone(r *facts.Result) bool {
+	u := r.Unavailable
+	if u == nil || u.Limit == nil || r.Item == nil || x.Market == nil {
+		return false
+	}
+	isFinal := func(l *scaling.ExceededLimit) bool {
+		return (l.OtherNodes > 0 && l.IsExceededAlone()) || x.Market.Limits.NeverAllow(r.Item.Gang.Queue, l.Group, l.Count)
+	}
+	mayHelpLater := func(other scaling.Refusal) bool {
+		if other.Limit != nil {
+			return !isFinal(other.Limit)
+		}
+		suits := other.Resource == snapshot.NumDimensions && other.Mismatch == "" && !other.WastesGPUs
+		return suits && !x.Market.Limits.NeverAllow(r.Item.Gang.Queue, other.Offer.Group, 1)
+	}
+	return isFinal(u.Limit) && !slices.ContainsFunc(x.refusals(r, u.Limit.Group), mayHelpLater)
 }

@@ -7,9 +7,7 @@ import (
 
 // Setting names the field that sets a limit, and where that field is.
 func Setting(e *scaling.ExceededLimit) message.Text {
-	var field string
-	switch e.Kind {
-	case scaling.MaxNodesOfGroup:
+	if e.Kind == scaling.MaxNodesOfGroup {
 		if e.ProviderLimit != "" {
 			return message.Format("the number of nodes of node group %s under %s", e.Group.Name, e.ProviderLimit)
 		}
@@ -20,18 +18,10 @@ func Setting(e *scaling.ExceededLimit) message.Text {
 			return message.Plain("the maximum size of the Auto Scaling group of node group " + e.Group.Name)
 		}
 		return message.Format("maxNodes of node group %s in the configuration", e.Group.Name)
-	case scaling.MaxNodesOfCluster:
-		field = "maxNodes"
-	case scaling.MaxNodesOfQueue:
-		field = "maxNodes." + e.Group.Name
-	case scaling.MaxNewNodesPerHour:
-		field = "maxNewNodesPerHour"
-	case scaling.MaxHourlyCost:
-		field = "maxHourlyCost"
-	case scaling.MaxMonthlyCost:
-		field = "maxMonthlyCost"
-	case scaling.MaxGPUsOfQueue, scaling.NotConfigured:
-		field = "maxGPUs"
+	}
+	field := e.Kind.Field()
+	if e.Kind.IsPerGroup() {
+		field += "." + e.Group.Name
 	}
 	return settingIn(e.Source, e.Queue, field)
 }

@@ -74,6 +74,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	}
 	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
 	s.Obstacle = r.Obstacle()
+	s.Obstacle.ExceedsAlone = t.exceedsAlone
 	place := maxPlaces + 1
 	switch {
 	case r.Autoscaler != nil: // Nothing is known about when its nodes come.
@@ -131,13 +132,15 @@ type resultTexts struct {
 
 	// withOthers is the message, followed by who uses what the gang lacks.
 	withOthers message.Text
+	// exceedsAlone is kept with the texts, so that it is worked out only once for equal gangs. See plan.Obstacle.
+	exceedsAlone bool
 }
 
 func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 	if t := x.podProblemTexts(r); t != nil {
 		return t
 	}
-	t := &resultTexts{message: x.Text(r)}
+	t := &resultTexts{message: x.Text(r), exceedsAlone: x.exceedsAlone(r)}
 	t.nextAction, t.advice = x.nextSteps(g, r)
 	if g.Topology != nil {
 		x.addTopology(r, t)

@@ -66,8 +66,8 @@ func TestNodesText(t *testing.T) {
 		"no node has GPUs": {
 			obstacles: []placement.Obstacle{noGPUs},
 		},
-		"1 node cannot be used now (not Ready)": {
-			obstacles: []placement.Obstacle{{Kind: placement.Unusable, Nodes: 1, Text: "not Ready"}},
+		"1 node, gpu-1, cannot be used now (not Ready)": {
+			obstacles: []placement.Obstacle{{Kind: placement.Unusable, Nodes: 1, Nearest: "gpu-1", Text: "not Ready"}},
 		},
 		"the free capacity on 2 nodes is reserved for job/ml/x": {
 			obstacles: []placement.Obstacle{{Kind: placement.Reserved, Nodes: 2, Text: "job/ml/x"}},
@@ -169,7 +169,7 @@ func TestPurchaseLimitText(t *testing.T) {
 	} {
 		l.Group = g
 		x := New(Decision{})
-		x.limitUsers[limitKeyOf(&l)] = nil // Nobody in particular uses the limit.
+		x.limitUsers[l.ID()] = nil // Nobody in particular uses the limit.
 		if got := purchaseLimitText(&l, x.purchaseUsersText(&l)); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}

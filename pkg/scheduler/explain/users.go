@@ -116,27 +116,12 @@ func includesText(parts []message.Text, suffix string) message.Text {
 	return message.Format("That includes %s%s", message.List(parts...), suffix)
 }
 
-// limitKey identifies a limit on purchases.
-type limitKey struct {
-	kind  scaling.LimitKind
-	queue string
-	group string // This is empty unless the limit applies to one node group.
-}
-
-func limitKeyOf(l *scaling.ExceededLimit) limitKey {
-	key := limitKey{kind: l.Kind, queue: l.Queue}
-	if l.Kind == scaling.MaxNodesOfGroup || l.Kind == scaling.MaxNodesOfQueue {
-		key.group = l.Group.Name
-	}
-	return key
-}
-
 // purchaseUsersText names the largest users of a limit on purchases.
 func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 	if l.Used == 0 || l.Kind == scaling.NotConfigured {
 		return message.Text{}
 	}
-	key := limitKeyOf(l)
+	key := l.ID()
 	if _, known := x.limitUsers[key]; !known {
 		x.limitUsers[key] = x.Market.Limits.Users(l)
 	}
@@ -145,18 +130,16 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 		if len(uses) == maxUsers || u.Used*10 < l.Used { // As in usersText, small users are left out.
 			break
 		}
-		switch name := x.buyerName(u.Gang, l.Kind); l.Kind {
-		case scaling.MaxHourlyCost: // What another team pays is hidden with its name.
+		switch name := x.buyerName(u.Gang, l.Kind); {
+		case l.Kind.Unit() == scaling.DollarsPerHour: // What another team pays is hidden with its name.
 			if u.Used == l.Used {
 				return message.Format("All of that is for %s", name)
 			}
 			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
-		case scaling.MaxGPUsOfQueue:
-			uses = append(uses, message.Format("%s for %s", snapshot.GPU.Format(u.Used), name))
-		case scaling.MaxNodesOfGroup:
+		case l.Kind == scaling.MaxNodesOfGroup:
 			uses = append(uses, message.Format("%s for %s", countText(plan.FactNodesOfUser, l.Group.Name, int(u.Used), "node"), name))
 		default:
-			uses = append(uses, message.Format("%s for %s", plan.Count(int(u.Used), "node"), name))
+			uses = append(uses, message.Format("%s for %s", l.Kind.Unit().Format(u.Used), name))
 		}
 	}
 	return includesText(uses, "")

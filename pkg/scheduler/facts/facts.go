@@ -106,6 +106,9 @@ func (r *Result) WaitsForCapacity() bool {
 // Obstacle returns what keeps the pods waiting, as far as programs need to know it.
 func (r *Result) Obstacle() plan.Obstacle {
 	o := plan.Obstacle{NeedsAction: r.needsAction()}
+	if u := r.Unavailable; u != nil && u.Limit != nil {
+		o.ScalingLimit, o.IsBesideEmptyNodes = u.Limit.ID(), r.Nodes.WithheldNodes() > 0
+	}
 	if l := r.Limit; l != nil && !r.Holds && !r.Terminating {
 		o.Limit = plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, Allowed: l.Allowed}
 	}

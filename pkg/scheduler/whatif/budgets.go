@@ -1,8 +1,6 @@
 package whatif
 
 import (
-	"strconv"
-
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
@@ -20,12 +18,4 @@ func BudgetRaises(s *snapshot.Snapshot, queue string) (raises []scaling.Raise) {
 		}
 	}
 	return raises
-}
-
-// Value returns the new value of a limit or monthly budget as it is written into its setting.
-func Value(r scaling.Raise) string {
-	if r.Kind == scaling.MaxMonthlyCost {
-		return strconv.FormatInt(r.To/dollar, 10)
-	}
-	return r.Value()
 }

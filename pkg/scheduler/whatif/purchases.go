@@ -32,10 +32,12 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 	// perfectly, so the groups are tried in that order until none is left that could win.
 	var bounds []purchase
 	lacking := lackingGPUs(s, gangs)
-	for _, g := range s.NodeGroups {
-		if hasGPUs(g) && scaling.MayBuyFrom(s, path[0], g.Name) {
-			bounds = append(bounds, purchaseOf(g, max(1, int(lacking/g.Template.Allocatable.MilliGPU))))
+	for _, g := range candidateGroups(s, gangs) {
+		nodes := 1
+		if hasGPUs(g) {
+			nodes = max(1, int(lacking/g.Template.Allocatable.MilliGPU))
 		}
+		bounds = append(bounds, purchaseOf(g, nodes))
 	}
 	slices.SortStableFunc(bounds, purchase.compare)
 	var best purchase
@@ -55,6 +57,25 @@ func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise
 		}
 	}
 	return best.raises
+}
+
+// candidateGroups returns the node groups whose limits are worth raising for some gangs of one queue.
+func candidateGroups(s *snapshot.Snapshot, gangs []*snapshot.Gang) []*snapshot.NodeGroup {
+	var withGPUs, withoutGPUs []*snapshot.NodeGroup
+	for _, g := range s.NodeGroups {
+		switch {
+		case g.Template == nil || !scaling.MayBuyFrom(s, gangs[0].Queue, g.Name):
+		case hasGPUs(g):
+			withGPUs = append(withGPUs, g)
+		default:
+			withoutGPUs = append(withoutGPUs, g)
+		}
+	}
+	needsGPUs := slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return gang.New(g).Minimum.MilliGPU > 0 })
+	if needsGPUs || len(withoutGPUs) == 0 {
+		return withGPUs
+	}
+	return withoutGPUs
 }
 
 // purchase is some nodes of a group, with the limits that they exceed.
@@ -87,7 +108,7 @@ func lackingGPUs(s *snapshot.Snapshot, gangs []*snapshot.Gang) (lacking int64) {
 // suffices is false if the gangs would not all start with nodes of that group.
 func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.NodeGroup) (nodes int, suffices bool) {
 	decided := gangs[:min(len(gangs), maxGangs)]
-	mayBuy := func(g *snapshot.NodeGroup) bool { return g == group || !hasGPUs(g) }
+	mayBuy := func(g *snapshot.NodeGroup) bool { return g == group || (hasGPUs(group) && !hasGPUs(g)) }
 	p := scheduler.New(byNode{}).Decide(withoutLimits(s, decided, mayBuy))
 	for _, step := range p.Steps {
 		request, _ := step.(plan.CreateCapacityRequest)

@@ -1,0 +1,55 @@
+package whatif
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
+
+// Remedy has all settings that must be raised for some gangs to start. `capmgr status`, `capmgr explain` and the web page show it, and
+// the advisor simulates it.
+type Remedy struct {
+	// Queues has limits and quotas of Queues.
+	Queues []QueueRaise
+	// Scaling has scaling limits, followed by monthly budgets. It covers only the gangs in the queue of the first one.
+	Scaling []scaling.Raise
+
+	// MayNeedMore is true if the values in Scaling depend on rules that were not checked. See HasUncheckedRules.
+	MayNeedMore bool
+	// LacksNodes is true if there would still be too few nodes after the Queues have been changed.
+	LacksNodes bool
+}
+
+// RemedyFor returns the remedy for one or more waiting gangs.
+func RemedyFor(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) Remedy {
+	first := gangs[0]
+	own := slices.DeleteFunc(slices.Clone(gangs), func(g *snapshot.Gang) bool { return g.Queue != first.Queue })
+	isBesideEmptyNodes := func(status *plan.Status) bool {
+		return status.Obstacle.IsBesideEmptyNodes && status.Gang == first.Ref()
+	}
+	if slices.ContainsFunc(p.Statuses, isBesideEmptyNodes) {
+		s = withoutEmptyNodes(s)
+	}
+	r := Remedy{Queues: QueueRaises(s, p, gangs...), Scaling: ScalingRaises(s, own)}
+	r.MayNeedMore = len(r.Scaling) > 0 && HasUncheckedRules(own...)
+	r.LacksNodes = len(r.Queues) > 0 && LacksNodes(s, gangs)
+	r.Scaling = append(r.Scaling, BudgetRaises(s, first.Queue)...)
+	return r
+}
+
+// withoutEmptyNodes returns a cluster in which the empty nodes of node groups have to be bought again, because that takes the same limits
+// as starting on them.
+func withoutEmptyNodes(s *snapshot.Snapshot) *snapshot.Snapshot {
+	isEmpty := func(n *snapshot.Node) bool { return n != nil && n.Group != "" && !n.IdleSince.IsZero() }
+	out := *s
+	out.Nodes, out.NodeGroups = slices.DeleteFunc(slices.Clone(s.Nodes), isEmpty), nil
+	for _, g := range s.NodeGroups {
+		smaller := *g
+		smaller.Instances = slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool { return isEmpty(s.Node(i.Node)) })
+		smaller.Desired -= len(g.Instances) - len(smaller.Instances)
+		out.NodeGroups = append(out.NodeGroups, &smaller)
+	}
+	return &out
+}
