@@ -43,8 +43,8 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	if !v.NextAction.IsZero() {
 		eta := ""
 		if wait := v.ETA.Sub(now); wait > 0 {
-			eta = fmt.Sprintf(" (expected in %s)", message.Duration(wait.Round(time.Second)))
-		} else if !v.ETA.IsZero() {
+			eta = fmt.Sprintf(" (%s in %s)", v.ETAName(), message.Duration(wait.Round(time.Second)))
+		} else if !v.ExpectedStart().IsZero() {
 			eta = fmt.Sprintf(" (was expected %s ago)", message.Duration((-wait).Round(time.Second)))
 		}
 		row(nextHeading, message.Format("%s%s", v.NextAction, eta))

@@ -118,6 +118,8 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 		return message.Format("It is expected to end at %s", Clock(w.Expected, now))
 	case w.Running:
 		return message.Plain("capmgr does not know when it will end")
+	case status.ETAIsRetry:
+		return message.Sentences(next, message.Format("capmgr tries again at %s", Clock(status.ETA, now)))
 	case !status.ETA.IsZero():
 		return message.Sentences(message.Format("It is expected to start at %s", Clock(status.ETA, now)), next)
 	case !next.IsZero():
@@ -189,7 +191,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 		Queue:    g.Queue,
 		Reason:   status.Reason,
 		Since:    g.WaitingSince(),
-		Expected: status.ETA,
+		Expected: status.ExpectedStart(),
 		Runtime:  g.ExpectedRuntime,
 
 		HasDashboard: rayHead(g) != nil,
@@ -243,7 +245,7 @@ func (v view) waiting(c *cluster, atMost int) (listed []WaitingWorkload, more in
 		default:
 			row := workloadOf(c.Input, v, w.Gang, w.status)
 			if row.Running { // Some of its pods have nodes, but the list is about the wait.
-				row.Since, row.Expected, row.GPUs = w.WaitingSince(), w.status.ETA, w.gpus()
+				row.Since, row.Expected, row.GPUs = w.WaitingSince(), w.status.ExpectedStart(), w.gpus()
 			}
 			listed = append(listed, WaitingWorkload{row, v.renderPast(statusText(w.status, w.status.Message))})
 		}

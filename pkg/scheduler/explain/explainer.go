@@ -94,7 +94,9 @@ func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 			continue
 		}
 		status := shared
-		status.ETA = x.estimatedStart(g, o.Result.ETA)
+		if !shared.ETAIsRetry {
+			status.ETA = x.estimatedStart(g, o.Result.ETA)
+		}
 		hasOwnText := g.PreemptedFor != "" || g.Split.Pods > 0
 		if shared.Reason == "" || hasOwnText {
 			status = x.statusOf(o, g)

@@ -47,7 +47,7 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 		}
 		s.Message = s.Message.Then("The next pod waits (%s): %s", o.Next.Reason, why)
 		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
-		s.ETA = o.Next.ETA
+		s.ETA, s.ETAIsRetry = o.Next.ETA, o.Next.AwaitsRetry()
 	}
 	x.addUpgradeOfRunning(o, s)
 	addIdleness(o.Gang, s)

@@ -96,6 +96,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		x.addNodeGroups(g, r, &s)
 		x.addUnusableGPUs(r, &s)
 	}
+	s.ETAIsRetry = r.AwaitsRetry() && s.ETA.Equal(r.ETA)
 	if r.Protected != nil && !r.Holds || place <= maxPlaces {
 		s.Message = t.withOthers
 	}

@@ -103,6 +103,17 @@ func (r *Result) WaitsForCapacity() bool {
 	return false
 }
 
+// AwaitsRetry reports whether ETA is the end of a back-off. Nothing says that the next attempt will succeed.
+func (r *Result) AwaitsRetry() bool {
+	if r.ETA.IsZero() {
+		return false
+	}
+	if r.Reason == plan.CapacityUnavailable {
+		return r.Unavailable.Offer.Begins.IsZero()
+	}
+	return r.Reason == plan.BackingOff
+}
+
 // Obstacle returns what keeps the pods waiting, as far as programs need to know it.
 func (r *Result) Obstacle() plan.Obstacle {
 	o := plan.Obstacle{NeedsAction: r.needsAction()}
