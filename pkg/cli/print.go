@@ -117,9 +117,13 @@ func stateOf(r *v1alpha1.CapacityRequest) string {
 	// Earlier conditions stay true, so they are checked from the last to the first.
 	for _, kind := range []string{v1alpha1.ConditionReleased, v1alpha1.ConditionReady, v1alpha1.ConditionProvisioned} {
 		cond := meta.FindStatusCondition(r.Status.Conditions, kind)
-		if cond != nil && cond.Status == metav1.ConditionTrue {
-			return kind + ": " + cond.Message
+		if cond == nil || cond.Status != metav1.ConditionTrue {
+			continue
 		}
+		if cond.Reason == v1alpha1.ReasonGangPlaced && !cond.LastTransitionTime.IsZero() { // The workload may be waiting again by now.
+			return kind + ": its pods were placed on " + cond.LastTransitionTime.UTC().Format("Jan 2 at 15:04 MST")
+		}
+		return kind + ": " + cond.Message
 	}
 	for _, n := range r.Status.Nodes {
 		if n.Message != "" {

@@ -54,11 +54,20 @@ func (s *suspender) suspend(ctx context.Context, step plan.Suspend) error {
 	if step.Mode == snapshot.SuspendedByPreemption {
 		kind, reason = "Warning", "Preempted"
 	}
-	s.event(step.Object, kind, reason, message.Format("Suspended: %s", step.Reason))
+	s.event(step.Object, kind, reason, suspensionEvent(step))
 	if step.Beneficiary.UID != "" {
 		s.cache.RecordPreemption(step.Beneficiary.GangID(), s.now())
 	}
 	return nil
+}
+
+// suspensionEvent makes a sentence of a step's reason. The reason for an eviction begins with a word such as "for", and any other is a
+// statement.
+func suspensionEvent(step plan.Suspend) message.Text {
+	if step.Mode == snapshot.SuspendedByPreemption || step.Beneficiary.UID != "" {
+		return message.Format("capmgr suspended the workload %s", step.Reason)
+	}
+	return message.Format("capmgr suspended the workload, because %s", step.Reason)
 }
 
 // resume unsets the suspend field of an object that capmgr suspended.

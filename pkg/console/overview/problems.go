@@ -227,6 +227,8 @@ func waitersText(waiters []waiter, cause message.Text) message.Text {
 			text = message.Format("%s is waiting", text)
 		case gpus > 0:
 			text = message.Format("%s for %s", text, snapshot.FormatMilli(gpus))
+		default:
+			text = message.Format("as is %s", text)
 		}
 		texts = append(texts, text)
 	}

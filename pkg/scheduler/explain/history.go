@@ -16,6 +16,8 @@ func addRecentPreemptions(g *gang.Info, s *plan.Status) {
 	switch p := g.LostPods; {
 	case p.Pods == 1:
 		s.Message = s.Message.Then("One of its pods was preempted for %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
+	case p.Pods > mostPods(g): // Some pods were preempted again after they had been replaced.
+		s.Message = s.Message.Then("It lost pods to %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	case p.Pods > 1:
 		s.Message = s.Message.Then("%d of its pods were preempted for %s at %s%s", p.Pods, otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	}
@@ -30,6 +32,14 @@ func groundOfStop(g *gang.Info) string {
 		return ""
 	}
 	return groundClauses[g.LostPods.Ground]
+}
+
+// mostPods returns how many pods a gang has when it is complete.
+func mostPods(g *gang.Info) (pods int) {
+	for _, group := range g.Groups {
+		pods += group.Desired
+	}
+	return max(pods, len(g.Members))
 }
 
 // otherSideText names the first workload on the other side of a preemption, and counts the rest.

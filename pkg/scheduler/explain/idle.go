@@ -136,7 +136,7 @@ func suspensionText(s *snapshot.Snapshot, step plan.Suspend) message.Text {
 	case g.IsAbandoned() && g.RayUnattendedSince().IsZero(): // Only the policy acts without Ray's confirmation.
 		return IdleTooLong(g, policy)
 	case g.Ray.IdleTimeout > 0 && s.Now.Sub(g.RayUnattendedSince()) >= 2*g.Ray.IdleTimeout:
-		return message.Format("idle for %s", 2*g.Ray.IdleTimeout)
+		return message.Format("it has been idle for %s", 2*g.Ray.IdleTimeout)
 	default:
 		return IdleTooLong(g, policy)
 	}
@@ -151,7 +151,7 @@ func suspendedTexts(g *gang.Info) resultTexts {
 	case snapshot.SuspendedAtMaxRuntime:
 		t.message = message.Plain("capmgr suspended it, because it had reached the longest runtime of its queue")
 	default:
-		return resultTexts{message: message.Plain("its owner is suspended")}
+		t.message = message.Plain("a user or a controller has set spec.suspend")
 	}
 	return t
 }

@@ -145,7 +145,7 @@ func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 	case placement.WithoutGPUs:
 		return "", "Add nodes with GPUs, or configure a node group"
 	case placement.Unusable:
-		return "It starts when the nodes can be used again", "Check the nodes"
+		return "It starts when the nodes can be used again", "Check the nodes with kubectl describe node"
 	}
 	return "It starts when enough other workloads end", "Add nodes, or configure a node group"
 }
@@ -200,30 +200,45 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	}
 }
 
-// addPlace says which place a gang has in its queue, and for the first one what has to end.
+// addPlace says which place a gang has in its queue, and for the first one what has to end. A gang with a reservation is told of that
+// instead, because the gangs before it cannot take its capacity.
 func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.Status) {
-	estimated := x.addEstimate(o, g, place, s)
+	isEstimated := x.addEstimate(o, g, place, s)
 	switch {
+	case o.Reservation != nil && o.Info == g && o.Result.Reason != plan.WaitingForQuota:
+		x.addReservation(o, s)
 	case place > 1:
 		s.NextAction = x.Phrases.withPlace(o.Queue, place, s.NextAction)
-	case o.Reservation != nil && o.Result.Reason != plan.WaitingForQuota:
-		x.addReservation(o, s)
-	case estimated:
+	case isEstimated:
 	case o.Result.Reason == plan.WaitingForQuota:
 		if g := x.quotaFreedBy(o.Result.Limit); g != nil && g.ExpectedEnd.After(x.Snapshot.Now) {
 			s.NextAction, s.ETA = message.Format("It fits within the limit when %s", plan.EndOf(g.Gang)), g.ExpectedEnd
-		} else if users := x.usersOf(o.Result.Limit.Queue)[o.Result.Limit.Resource]; len(users) > 0 &&
-			users[0].gang.ExpectedEnd.IsZero() {
-			s.NextAction = followedBy(s.NextAction, endText(users[0].gang, message.Text{}))
+			return
 		}
-	case o.Result.Reason == plan.NoNodeFits:
-		if nearest := &o.Result.Nodes.Obstacles[0]; nearest.Kind == placement.Full {
-			if g := x.largestOn(nearest, o.Info); g != nil && g.ExpectedEnd.IsZero() {
-				where := message.Format(" on node %s", message.NodeName(nearest.Nearest))
-				s.NextAction = followedBy(s.NextAction, endText(g, where))
-			}
+		fallthrough
+	default:
+		s.NextAction = followedBy(s.NextAction, x.unknownEndText(o))
+	}
+}
+
+// unknownEndText names the largest user of what a gang lacks, if the end of that user is unknown. It needs no forecast.
+func (x *Explainer) unknownEndText(o *facts.Outcome) message.Text {
+	var largest *gang.Info
+	var where message.Text
+	switch r := &o.Result; r.Reason {
+	case plan.WaitingForQuota:
+		if users := x.usersOf(r.Limit.Queue)[r.Limit.Resource]; len(users) > 0 {
+			largest = users[0].gang
+		}
+	case plan.NoNodeFits:
+		if nearest := &r.Nodes.Obstacles[0]; nearest.Kind == placement.Full {
+			largest, where = x.largestOn(nearest, o.Info), message.Format(" on node %s", message.NodeName(nearest.Nearest))
 		}
 	}
+	if largest == nil || !largest.ExpectedEnd.IsZero() {
+		return message.Text{}
+	}
+	return endText(largest, where)
 }
 
 // addEstimate says when a gang starts according to the last forecast, or that this depends on work with an unknown end.
@@ -240,7 +255,11 @@ func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *pl
 		}
 		return true
 	case e.UnknownEnd != "" && place <= maxPlaces:
-		s.NextAction = followedBy(s.NextAction, plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{}))
+		text := x.unknownEndText(o) // The first gang keeps the sentence that it had before the forecast arrived.
+		if place > 1 || text.IsZero() {
+			text = plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{})
+		}
+		s.NextAction = followedBy(s.NextAction, text)
 		return true
 	}
 	return false
@@ -312,6 +331,8 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	if s.ETA.IsZero() || r.Start.Before(s.ETA) {
 		s.NextAction = message.Format("Capacity on %s is reserved for it. It starts when %s", nodes, plan.EndOf(o.StartsAfter.Gang))
 		s.ETA = r.Start
+	} else {
+		addNext(s, message.Format("Capacity on %s is reserved for it", nodes))
 	}
 }
 

@@ -157,8 +157,11 @@ func obstacleText(o *placement.Obstacle, free string) message.Text {
 		return message.Format("the kubelets of %s recently rejected similar pods (%s)", nodes, o.Text)
 	case o.Kind == placement.Reserved:
 		return message.Format("the free capacity on %s is reserved for %s", nodes, snapshot.Mention(o.Text))
-	case o.Kind == placement.Unusable:
-		return message.Format("%s cannot be used now (%s)", nodes, ruleText(o))
+	case o.Kind == placement.Unusable && o.Nodes == 1:
+		return message.Format("%s%s cannot be used now (%s)", nodes, aside(message.NodeName(o.Nearest)), ruleText(o))
+	case o.Kind == placement.Unusable: // The reason is worded for one node.
+		example := message.Node(o.Nearest).Or(message.Plain("one of them"))
+		return message.Format("%s cannot be used now (for example, %s: %s)", nodes, example, ruleText(o))
 	case !isShortage(o):
 		return message.Format("%s %s ruled out (%s)", nodes, are, ruleText(o))
 	case o.Kind == placement.TooSmall:

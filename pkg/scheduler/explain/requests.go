@@ -20,7 +20,7 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 	case facts.KeptWarm:
 		return "NodesUsable", message.Format("%s, and kept warm", usableText(p))
 	case facts.GangRuns:
-		return "GangPlaced", message.Plain("the gang runs")
+		return "GangPlaced", message.Plain("the gang was placed")
 	case facts.GangGone:
 		return "NotNeeded", message.Plain("the workload no longer exists")
 	case facts.GangBlocked:

@@ -207,7 +207,7 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 	case r.Reason == plan.WaitingForPreemption:
 		return x.terminatingText(r.Placed)
 	case r.Reason == plan.WaitingForNodes:
-		return message.Plain("nodes that are on their way have capacity for it")
+		return x.upcomingText(r.Placed)
 	case r.Reason == plan.TopologyPlacementFailed:
 		return topologyText(r)
 	case r.Unavailable != nil:

@@ -69,5 +69,5 @@ func TestReasonOfSuspendingIdleCluster(t *testing.T) {
 	f.Ray.IdleTimeout = 4 * time.Minute
 	steps := []plan.Step{plan.Suspend{Gang: f.Ref(), Mode: snapshot.SuspendedIdle}}
 	SetReasons(f.x.Snapshot, steps)
-	checkWording(t, steps[0].(plan.Suspend).Reason, "idle for 8m")
+	checkWording(t, steps[0].(plan.Suspend).Reason, "it has been idle for 8m")
 }
