@@ -527,7 +527,7 @@ func TestVolumes(t *testing.T) {
 		claim string
 		want  []string // on a and b
 	}{
-		"claim bound in a zone": {claim: "in-a", want: []string{"", "a volume cannot be used there"}},
+		"claim bound in a zone": {claim: "in-a", want: []string{"", "the volume of claim in-a is in zone a"}},
 		"unbound claim": {
 			claim: "unbound", want: []string{"a volume claim is not bound yet", "a volume claim is not bound yet"},
 		},
