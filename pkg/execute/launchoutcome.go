@@ -12,6 +12,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/metrics"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -41,7 +43,7 @@ func (l *launcher) recordLaunches(ctx context.Context, r *v1alpha1.CapacityReque
 		return
 	}
 	if failure != nil {
-		l.log.Error(failure, "Partial launch; terminating the instances that were launched", "request", keyOf(r))
+		l.log.Error(failure, "Failed to launch nodes; releasing the request", "request", keyOf(r))
 		// The failure must be recorded before the cloud is observed again. Otherwise the instances would count as upcoming nodes.
 		l.status.patchUntilDone(ctx, r, setNodes, LaunchConditions(r, failure)...)
 		l.releaseRequest(ctx, r, nodes)
@@ -93,19 +95,22 @@ func NodeStatuses(c *state.Cache, launches []LaunchOutcome, at time.Time) []v1al
 	return status.Nodes
 }
 
-// message returns the error of the launch. It is empty if the launch succeeded, or if a plan closed the request.
+// hasFailed reports whether the launch has ended with an error, other than that a plan closed the request.
+func (o LaunchOutcome) hasFailed() bool { return o.Err != nil && !errors.As(o.Err, &closedError{}) }
+
+// message returns what the provider has said about a failed launch. Statuses quote it.
 func (o LaunchOutcome) message() string {
-	if o.Err == nil || errors.As(o.Err, &closedError{}) {
+	if !o.hasFailed() {
 		return ""
 	}
-	return truncate(o.Err.Error())
+	return truncate(cloud.Summary(o.Err))
 }
 
 // failure describes why the cloud refused the launch. It names the node group's market (instance type, zone and capacity type),
 // so that all groups in that market back off. It returns nil if the launch succeeded, or if the cloud did not cause the
 // failure.
 func (o LaunchOutcome) failure(c *state.Cache, at time.Time) *v1alpha1.LaunchFailure {
-	if o.message() == "" || errors.Is(o.Err, errOtherGroupFailed) || errors.Is(o.Err, errGangGone) ||
+	if !o.hasFailed() || errors.Is(o.Err, errOtherGroupFailed) || errors.Is(o.Err, errGangGone) ||
 		errors.Is(o.Err, cloud.ErrStale) {
 		return nil
 	}
@@ -137,6 +142,18 @@ func (l *launcher) releaseRequest(ctx context.Context, r *v1alpha1.CapacityReque
 	}
 	l.cloud.observe(ctx) // After the release, snapshots rely on the cloud's list of instances, so it must be current.
 	l.status.patchUntilDone(ctx, r, nil, NodesReturned())
+}
+
+// failureText converts the errors of a request's launches into the message of its Failed condition. The status has the errors of all node
+// groups, so one is enough here.
+func failureText(err error) string {
+	var partial *cloud.PartialLaunchError
+	if !errors.As(err, &partial) {
+		return cloud.Summary(err)
+	}
+	count := message.Format("The cloud launched %d of %s of node group %s (%v)",
+		partial.Got, plan.Count(partial.Asked, "instance"), partial.Group, partial.Err)
+	return message.Sentences(count, message.Plain(partial.Detail)).String()
 }
 
 // failureReason converts the errors of a request's launches into the reason of its Failed condition.

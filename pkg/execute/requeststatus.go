@@ -163,8 +163,8 @@ func RequestUpdate(r *v1alpha1.CapacityRequest, s plan.UpdateCapacityRequest) (S
 func LaunchConditions(r *v1alpha1.CapacityRequest, failure error) []metav1.Condition {
 	if failure != nil {
 		reason := failureReason(failure)
-		return []metav1.Condition{condition(v1alpha1.ConditionFailed, true, reason, failure.Error()),
-			condition(v1alpha1.ConditionReady, false, reason, failure.Error())}
+		return []metav1.Condition{condition(v1alpha1.ConditionFailed, true, reason, failureText(failure)),
+			condition(v1alpha1.ConditionReady, false, reason, failureText(failure))}
 	}
 	exist := fmt.Sprintf("%d instances exist", r.Spec.TotalNodes())
 	if r.Spec.TotalNodes() == 1 {

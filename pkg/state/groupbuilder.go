@@ -61,7 +61,7 @@ func (b *groupBuilder) addNodeGroups() {
 		case !known:
 			g.ObservationError = "the cloud has not been read yet"
 		case observed.Err != nil:
-			g.ObservationError = observed.Err.Error()
+			g.ObservationError = cloud.Summary(observed.Err)
 		default:
 			b.setObserved(g, config, observed)
 		}
