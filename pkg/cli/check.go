@@ -7,6 +7,9 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/configured"
 )
 
 // NewCheckCommand returns the command that validates a configuration file.
@@ -25,7 +28,7 @@ The exit status is 0 if the file is valid, even with warnings, and 255 if it is 
 			if err != nil {
 				return err
 			}
-			for _, warning := range droppedDefaults(loaded) {
+			for _, warning := range append(droppedDefaults(loaded), unlimitedNodePools(loaded)...) {
 				warn(warning)
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
@@ -44,6 +47,30 @@ func droppedDefaults(c *v1alpha1.Config) (warnings []string) {
 	if c.DefaultQueue == "" {
 		warnings = append(warnings, "defaultQueue is not set, so capmgr does not schedule workloads without a queue label. "+
 			`Add "defaultQueue: default" unless that is intended`)
+	}
+	return warnings
+}
+
+// unlimitedNodePools warns if nothing in the configuration limits what a queue may buy. That is possible only with a NodePool, because
+// all other node groups must have maxNodes.
+func unlimitedNodePools(c *v1alpha1.Config) (warnings []string) {
+	s := &snapshot.Snapshot{}
+	configured.AddLimits(s, c)
+	if s.DefaultPurchaseLimits == nil {
+		return nil
+	}
+	defaults := scaling.QueueLimits{PurchaseLimits: *s.DefaultPurchaseLimits}
+	for _, g := range c.NodeGroups {
+		isLimited := g.MaxNodes != nil || defaults.Excludes(g.Name)
+		for kind := range scaling.NumLimitKinds {
+			_, ofQueue := kind.OfQueue(s.DefaultPurchaseLimits, g.Name)
+			_, ofCluster := kind.OfCluster(&s.Limits)
+			isLimited = isLimited || ofQueue || ofCluster
+		}
+		if !isLimited {
+			warnings = append(warnings, fmt.Sprintf("defaults.scaling has no limit, so only the NodePool limits what capmgr buys from "+
+				"node group %s. Set limits.maxHourlyCost as a ceiling", g.Name))
+		}
 	}
 	return warnings
 }

@@ -36,8 +36,12 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-func TestCheckWarnsAboutDroppedDefaults(t *testing.T) {
+func TestCheckWarnsAboutRareSettings(t *testing.T) {
+	const pool = "webhook: {}\ndefaultQueue: default\ndefaults: {scaling: {}}\n" +
+		"nodeGroups: [{name: gpu, provider: karpenter, karpenter: {nodePool: gpu}}]\n"
 	for settings, want := range map[string]string{
+		pool:                                 "only the NodePool limits",
+		pool + "limits: {maxHourlyCost: 9}":  "",
 		"webhook: {}\ndefaultQueue: default": "",
 		"defaultQueue: default":              "webhook is not set",
 		"webhook: {}":                        "defaultQueue is not set",

@@ -133,7 +133,7 @@ func errFinished(what, state string) error {
 func statusesOf(ctx context.Context, c cluster, namespace string, target Target) ([]plan.Status, error) {
 	statuses, err := statusesByKind(ctx, c, namespace, target)
 	if apierrors.IsNotFound(err) {
-		err = fmt.Errorf("%w. %s", err, PastCostHint)
+		err = fmt.Errorf("%w. %s", err, notFoundHint(ctx, c, namespace, target))
 	}
 	return statuses, err
 }

@@ -43,6 +43,8 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 		convertToWorkload(u)
 		selector, _, _ := unstructured.NestedMap(u.Object, "spec", "clusterSelector")
 		switch {
+		case groupKindOf(u) == "Queue.scheduling.run.ai":
+			w.LeftOut = append(w.LeftOut, manifest.NameOf(u)+" (only the queues of the cluster count, so apply it first)")
 		case !manifest.CanSimulate(u) && !manifest.HasNoGoType(u):
 			w.LeftOut = append(w.LeftOut, manifest.NameOf(u))
 		case len(selector) > 0:

@@ -172,6 +172,8 @@ func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*tr
 	}
 	if t.started() {
 		t.finish()
+	} else if ctx.Err() != nil || !w.Now.Before(t.forecast.limit) {
+		t.out.LookedUntil = w.Now
 	}
 	if t.needsAutoscaler {
 		t.out.Warnings = append(t.out.Warnings, fmt.Sprintf("this assumes that %s adds suitable nodes within %.0f minutes. "+

@@ -32,7 +32,7 @@ type queueOptions struct {
 	name, parent            string
 	gpus, limit             int32
 	hourlyCost, monthlyCost *v1alpha1.Dollars
-	users                   []string
+	users, priorityClasses  []string
 }
 
 func newCreateCommand() *cobra.Command {
@@ -106,6 +106,7 @@ it. With --dry-run=client, the configuration is checked only if you pass --confi
 	f.Func("max-hourly-cost", "`dollars` per hour that the nodes bought for the queue may cost", setDollars(&o.hourlyCost))
 	f.Func("max-monthly-cost", "`dollars` that the queue may spend in a calendar month", setDollars(&o.monthlyCost))
 	f.StringSliceVar(&o.users, "users", nil, "names of the groups or users that may use the queue")
+	f.StringSliceVar(&o.priorityClasses, "priority-classes", nil, "priority classes that --users may use as well, such as inference")
 	f.StringVar(&o.parent, "parent", "", "parent queue; workloads run only in queues without children")
 	f.BoolVar(&ifNotExists, "if-not-exists", false, "succeed, and change nothing, if one of the objects exists")
 	f.Var(cli.NewChoice(&dryRun, "none", "client", "server"), "dry-run",
@@ -136,6 +137,10 @@ func (o queueOptions) validate() error {
 		return fmt.Errorf("--gpu-limit must be at least --gpus, or -1 for no limit; got %d", o.limit)
 	case slices.ContainsFunc(o.users, func(name string) bool { return strings.TrimSpace(name) == "" }):
 		return errors.New("--users has an empty name")
+	case len(o.priorityClasses) > 0 && len(o.users) == 0:
+		return errors.New("--priority-classes needs --users, who get the permission")
+	case slices.ContainsFunc(o.priorityClasses, func(name string) bool { return len(validation.IsDNS1123Subdomain(name)) > 0 }):
+		return fmt.Errorf("--priority-classes must list names of PriorityClasses; got %q", o.priorityClasses)
 	}
 	return nil
 }
@@ -171,6 +176,14 @@ func (o queueOptions) objects() []client.Object {
 		Resources:     []string{"queues"},
 		ResourceNames: []string{o.name},
 	}}}
+	if len(o.priorityClasses) > 0 {
+		role.Rules = append(role.Rules, rbacv1.PolicyRule{
+			Verbs:         []string{"use"},
+			APIGroups:     []string{"scheduling.k8s.io"},
+			Resources:     []string{"priorityclasses"},
+			ResourceNames: o.priorityClasses,
+		})
+	}
 	role.SetGroupVersionKind(rbacv1.SchemeGroupVersion.WithKind("ClusterRole"))
 	binding := &rbacv1.ClusterRoleBinding{
 		ObjectMeta: meta,
@@ -226,7 +239,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	return nil
 }
 
-// warnAboutPurchases warns if the queue has a budget, but capmgr will never buy nodes for it. It says nothing if it cannot know, because
+// warnAboutPurchases warns if the queue has a budget, but capmgr will buy too few nodes for it. It says nothing if it cannot know, because
 // the configuration cannot be read or the parent is not among the other queues.
 func (o queueOptions) warnAboutPurchases(cmd *cobra.Command, others map[string]*queuev2.Queue) {
 	if o.hourlyCost == nil && o.monthlyCost == nil || o.parent != "" && others[o.parent] == nil {
@@ -241,6 +254,9 @@ func (o queueOptions) warnAboutPurchases(cmd *cobra.Command, others map[string]*
 	queues[o.name] = o.queue()
 	for _, reason := range cli.WhyNoPurchases(o.name, queues, config) {
 		cli.Warn(cmd, fmt.Sprintf("queue %s has a budget, but capmgr will buy no nodes for it: %s", o.name, reason))
+	}
+	for _, limit := range cli.LimitsBelowQuota(o.name, queues, config) {
+		cli.Warn(cmd, fmt.Sprintf("capmgr will buy fewer than the %d GPUs that queue %s is guaranteed: %s", o.gpus, o.name, limit))
 	}
 }
 

@@ -15,6 +15,8 @@ func TestCreateQueueChecksItsFlags(t *testing.T) {
 		"nlp --gpus 8 --max-hourly-cost $5": "dollar sign",
 		"nlp --gpus 8 --max-monthly-cost 500 --max-hourly-cost 5": "max-monthly-cost: \"500.00\"\n    capmgr.io/scaling: '{maxHourlyCost: 5.00}'",
 		"nlp --gpus 8 --users a,,b":                               "empty name",
+		"nlp --gpus 8 --users a --priority-classes inference":     "- inference\n  resources:\n  - priorityclasses",
+		"nlp --gpus 8 --priority-classes inference":               "needs --users",
 		"nlp --gpus 8 --parent nlp":                               "its own parent",
 		"nlp --gpus 8":                                            "gpu:\n      limit: 8\n      overQuotaWeight: 1\n      quota: 8\n",
 	} {
@@ -33,6 +35,7 @@ func TestCreateQueueWarnsIfItsBudgetBuysNothing(t *testing.T) {
 		"nlp --max-hourly-cost 0" + kind:                          "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 0",
 		"nlp --max-monthly-cost 5000 --max-hourly-cost 20" + kind: "",
 		"team-a --max-monthly-cost 5000" + kind:                   "",
+		"team-b --max-monthly-cost 5000" + kind:                   "fewer than the 8 GPUs that queue team-b is guaranteed",
 		"nlp" + kind:                                              "",
 	} {
 		warnings, root := &strings.Builder{}, NewCommand()

@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Trial is what would happen to a workload if it were created. docs/reference/formats.md describes its JSON.
@@ -32,6 +33,8 @@ type Trial struct {
 	After message.Text `json:"after,omitzero"`
 	// UnknownEnd names the workload that has to end first, if it is not known when that will be.
 	UnknownEnd message.Text `json:"unknownEnd,omitzero"`
+	// LookedUntil is set if the simulation was cut off before the start. It is the time that the simulation had reached.
+	LookedUntil time.Time `json:"lookedUntil,omitzero"`
 
 	// Stops has the workloads that would lose pods to it, and Launches the nodes that would be bought for it.
 	Stops    []Stopped  `json:"stops,omitempty"`
@@ -132,7 +135,7 @@ func (t *Trial) Fprint(out io.Writer) {
 		line("Launches", "%s", t.launchesText())
 	}
 	if !t.Start.IsZero() {
-		line("Costs", "$%s/h while it runs, its part of the nodes that it uses", t.HourlyCost)
+		line("Costs", "%s/h while it runs, its part of the nodes that it uses", snapshot.Dollars(t.HourlyCost))
 	}
 	if t.TotalCost > 0 {
 		line("Total", "$%s in its declared runtime", t.TotalCost)
@@ -154,7 +157,7 @@ func (t *Trial) launchesText() string {
 	for _, n := range t.Launches {
 		nodes = append(nodes, fmt.Sprintf("%d x %s", n.Count, n.NodeGroup))
 	}
-	return fmt.Sprintf("%s for $%s/h", strings.Join(nodes, ", "), t.HourlyCostOfNewNodes)
+	return fmt.Sprintf("%s for %s/h", strings.Join(nodes, ", "), snapshot.Dollars(t.HourlyCostOfNewNodes))
 }
 
 func (t *Trial) startText() string {
@@ -164,6 +167,8 @@ func (t *Trial) startText() string {
 		return "It would run at once."
 	case !t.UnknownEnd.IsZero():
 		return fmt.Sprintf("It would wait for %s, which has no known end.", t.UnknownEnd)
+	case !t.LookedUntil.IsZero():
+		return fmt.Sprintf("Not all of it would start within %s, which is as far as the simulation got.", Duration(t.LookedUntil.Sub(t.Time)))
 	case t.Start.IsZero():
 		return "It is not expected to start."
 	case t.After.IsZero():
