@@ -43,7 +43,7 @@ func TestHandOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	manager.UI = address
-	err = errors.Join(manager.AwaitReady(ctx), s.AwaitWebhook(ctx), s.ApplyText(ctx, priorityManifest))
+	err = errors.Join(manager.AwaitReady(ctx), s.AwaitWebhook(ctx), s.AddNode(ctx, "cpu-1", "16", "64Gi", 0), s.ApplyText(ctx, priorityManifest))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -75,4 +75,7 @@ func TestHandOver(t *testing.T) {
 	for _, command := range append(commands[1:], "! kubectl get queue test") {
 		run(commands[0] + "\n" + command)
 	}
+	// The exit status 3 is not taken for an answer of capmgr. The one error that remains is the missing Lease.
+	run(commands[0] + "\n" + `test "$(capmgr doctor | tee /dev/stderr | grep -c ^error)" = 1 || exit 3`)
+	run(commands[0] + "\n" + `capmgr explain -n kube-system raycluster/train 2>&1 | grep raycluster/default/train || exit 3`)
 }

@@ -27,6 +27,8 @@ type options struct {
 	keep   bool
 	down   bool
 	kind   string
+
+	dashboards string
 }
 
 func main() {
@@ -43,6 +45,8 @@ func main() {
 			switch {
 			case o.kind != "":
 				return runInKind(cmd.Context(), o)
+			case o.dashboards != "":
+				return fakedashboard.Serve(cmd.Context(), o.dashboards)
 			case o.down:
 				return removeOld(o.dir)
 			}
@@ -55,6 +59,7 @@ func main() {
 	cmd.Flags().BoolVar(&o.down, "down", false, "only stop what an earlier --keep left running")
 	cmd.Flags().StringVar(&o.kind, "kind", "",
 		"directory with the kubeconfig of a new cluster with deploy/kind, to use instead of a local control plane")
+	cmd.Flags().StringVar(&o.dashboards, "serve-dashboards", "", "only serve the dashboards of Ray heads on this address; --keep uses it")
 	err := cmd.ExecuteContext(ctx)
 	stop()
 	if err != nil {
@@ -93,6 +98,9 @@ func runLocally(ctx context.Context, o options) error {
 		return fmt.Errorf("%w; the logs are in %s", err, s.Dir+"/logs")
 	}
 	if keep {
+		if err := keepDashboards(ctx, s, dashboards); err != nil {
+			return err
+		}
 		return handOver(ctx, os.Stdout, s, manager)
 	}
 	return nil

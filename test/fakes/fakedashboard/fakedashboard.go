@@ -39,6 +39,17 @@ func Listen(ctx context.Context, address string) (*Server, error) {
 	return s, nil
 }
 
+// Serve runs a server on an address until ctx ends. All Ray jobs run until they are stopped.
+func Serve(ctx context.Context, address string) error {
+	s, err := Listen(ctx, address)
+	if err != nil {
+		return err
+	}
+	s.RunAll()
+	<-ctx.Done()
+	return s.Stop()
+}
+
 // Stop stops the server.
 func (s *Server) Stop() error { return s.server.Close() }
 

@@ -17,21 +17,10 @@ func main() {
 	address := flag.String("listen", "127.0.0.1:8265", "address to listen on")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM, syscall.SIGINT)
-	err := run(ctx, *address)
+	err := fakedashboard.Serve(ctx, *address)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "fakedashboard:", err)
 		os.Exit(1)
 	}
-}
-
-// run serves until ctx ends.
-func run(ctx context.Context, address string) error {
-	s, err := fakedashboard.Listen(ctx, address)
-	if err != nil {
-		return err
-	}
-	s.RunAll()
-	<-ctx.Done()
-	return s.Stop()
 }
