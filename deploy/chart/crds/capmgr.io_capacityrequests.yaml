@@ -121,7 +121,7 @@ spec:
                 pattern: ^[0-9]+(\.[0-9]{1,6})?$
                 type: string
               nodes:
-                description: Nodes are the nodes to launch. capmgr keeps them only
+                description: Nodes are the nodes to launch. capmgr reserves them only
                   if all of them can be launched.
                 items:
                   description: NodeRequest describes the nodes to launch in one node
