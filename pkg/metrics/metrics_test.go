@@ -124,7 +124,7 @@ capmgr_unmanaged_gpus{namespace="notebooks"} 2
 # HELP capmgr_unmanaged_pods Ray pods with a queue that kube-scheduler schedules, because the webhook was not available when they were created.
 # TYPE capmgr_unmanaged_pods gauge
 capmgr_unmanaged_pods{queue="team"} 2
-# HELP capmgr_unused_gpus GPUs of running pods that have not used them for ten minutes, as capmgr-agent reports.
+# HELP capmgr_unused_gpus GPUs of running pods that have not used them for ten minutes, as capmgr-agent or dcgm-exporter reports.
 # TYPE capmgr_unused_gpus gauge
 capmgr_unused_gpus{queue="team"} 1
 `
