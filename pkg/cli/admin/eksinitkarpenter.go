@@ -55,6 +55,7 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 		return err
 	}
 	o.configurePrices(ctx, c)
+	o.configureDCGMExporter(ctx, c)
 	return nil
 }
 

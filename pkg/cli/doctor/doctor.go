@@ -100,7 +100,7 @@ type check struct {
 }
 
 // passedAs has longer names for the checks whose name alone would not say what it means that they have passed.
-var passedAs = map[string]string{autoscalerCheck: noAutoscaler}
+var passedAs = map[string]string{dcgmCheck: "dcgm-exporter (if any)", autoscalerCheck: noAutoscaler}
 
 // checks returns the checks that apply to the installation and its configuration.
 func (d *Doctor) checks() []check {
@@ -108,6 +108,7 @@ func (d *Doctor) checks() []check {
 		{"custom resources", (*Doctor).checkCustomResources},
 		{"permissions of capmgr", (*Doctor).checkPermissions},
 		{"manager", (*Doctor).checkManager},
+		{dcgmCheck, (*Doctor).checkDCGMExporter},
 	}
 	if d.observes {
 		return append(checks, check{"observer", (*Doctor).checkObserver}, check{"prices", (*Doctor).checkPrices})

@@ -1,0 +1,28 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/pkg/cli/doctor"
+)
+
+// configureDCGMExporter adds the cluster's dcgm-exporter to the configuration. If there are several, the administrator has to choose.
+func (o eksInit) configureDCGMExporter(ctx context.Context, c client.Reader) {
+	found, err := doctor.FindDCGMExporters(ctx, c)
+	switch {
+	case err != nil:
+		fmt.Fprintln(o.notes, "\nThe DaemonSets cannot be listed, so the configuration names no dcgm-exporter. Run capmgr doctor to look for one.")
+	case len(found) == 1:
+		fmt.Fprintf(o.out, "# capmgr reads the use of GPUs from this DaemonSet.\n%s\n", doctor.DCGMSetting(found[0]))
+		fmt.Fprintf(o.notes, "\nThe configuration trusts the dcgm-exporter in namespace %s. Remove dcgmExporter if users can create pods there.\n",
+			found[0].Namespace)
+	case len(found) > 1:
+		fmt.Fprintln(o.out, "# To read the use of GPUs, choose a DaemonSet in whose namespace only administrators can create pods.")
+		for _, exporter := range found {
+			fmt.Fprintln(o.out, "#", doctor.DCGMSetting(exporter))
+		}
+	}
+}

@@ -1,0 +1,32 @@
+package admin
+
+import (
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	"github.com/capmgr/capmgr/pkg/cli/config"
+)
+
+func TestEKSInitNamesTheOnlyDCGMExporter(t *testing.T) {
+	for namespaces, want := range map[string]string{"": "<nil>", "gpu-operator": "&{gpu-operator dcgm}", "a-team gpu-operator": "<nil>"} {
+		cluster := fake.NewClientBuilder()
+		for _, namespace := range strings.Fields(namespaces) {
+			daemon := &appsv1.DaemonSet{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: "dcgm"}}
+			daemon.Spec.Template.Spec.Containers = []corev1.Container{{Name: "nvidia-dcgm-exporter"}}
+			cluster.WithObjects(daemon)
+		}
+		var out strings.Builder
+		out.WriteString("apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n")
+		eksInit{out: &out, notes: io.Discard}.configureDCGMExporter(t.Context(), cluster.Build())
+		if c, err := config.Decode([]byte(out.String())); err != nil || fmt.Sprint(c.DCGMExporter) != want {
+			t.Errorf("with exporters in %q, got the error %v for:\n%s", namespaces, err, &out)
+		}
+	}
+}

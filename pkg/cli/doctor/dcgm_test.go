@@ -1,0 +1,47 @@
+package doctor
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+func TestDCGMExporter(t *testing.T) {
+	for name, tt := range map[string]struct {
+		named, args string
+		unready     int32
+		ok          bool
+		want        string
+	}{
+		"named":        {named: "dcgm", ok: true, want: "[]"},
+		"found":        {ok: true, want: `dcgmExporter: {namespace: "gpu-operator", name: "dcgm"}`},
+		"misspelled":   {named: "dgcm", want: "has no DaemonSet dgcm"},
+		"not ready":    {named: "dcgm", unready: 2, want: "no ready pod"},
+		"without pods": {named: "dcgm", args: "-k=false", want: "DCGM_EXPORTER_KUBERNETES=true"},
+		"TLS":          {named: "dcgm", args: "--web-config-file /etc/web.yaml", want: "plain HTTP"},
+		"rare samples": {named: "dcgm", args: "-c 600000", want: "every 10m"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSetup(t)
+			template := podTemplate("exporter", "nvcr.io/nvidia/k8s/dcgm-exporter:4.5.3-4.8.2-distroless", strings.Fields(tt.args)...)
+			template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "DCGM_EXPORTER_KUBERNETES", Value: "true"}}
+			s.objects["daemonset/dcgm"] = &appsv1.DaemonSet{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "gpu-operator", Name: "dcgm"},
+				Spec:       appsv1.DaemonSetSpec{Template: template},
+				Status:     appsv1.DaemonSetStatus{DesiredNumberScheduled: tt.unready},
+			}
+			if tt.named != "" {
+				s.config.DCGMExporter = &v1alpha1.DaemonSetReference{Namespace: "gpu-operator", Name: tt.named}
+			}
+			if report := s.run(t); report.OK() != tt.ok || !strings.Contains(fmt.Sprint(report.Findings), tt.want) {
+				t.Errorf("got %+v, want %q", report.Findings, tt.want)
+			}
+		})
+	}
+}
