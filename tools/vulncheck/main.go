@@ -1,6 +1,7 @@
 // Command vulncheck reports known vulnerabilities in capmgr's dependencies, except for the findings that are listed in
-// explained. It needs access to vuln.go.dev, or to another database whose URL is set in VULNDB. Without a database,
-// it says that it has checked nothing, and fails only if CAPMGR_REQUIRE_CHECKS is set.
+// explained. It needs access to vuln.go.dev, or to another database whose URL is set in VULNDB, such as the file:// URL of
+// data/osv in a copy of golang/vulndb. Without a database, it says that it has checked nothing, and fails only if
+// CAPMGR_REQUIRE_CHECKS is set.
 package main
 
 import (
@@ -40,7 +41,7 @@ func main() {
 	for _, id := range found {
 		if explained[id] == "" {
 			fmt.Fprintf(os.Stderr, "capmgr is affected by https://pkg.go.dev/vuln/%s: "+
-				"update the module, or explain the finding in tools/vulncheck\n", id)
+				"update the module, or Go if it concerns the standard library, or explain the finding in tools/vulncheck\n", id)
 			failed = true
 		}
 	}
@@ -64,7 +65,7 @@ func vulnerabilities(ctx context.Context) (ids []string, err error) {
 		return nil, err
 	}
 	var out, problems bytes.Buffer
-	cmd := scan.Command(ctx, "-C", "../..", "-db", database, "-format", "openvex", "./cmd/capmgr")
+	cmd := scan.Command(ctx, "-C", "../..", "-db", database, "-format", "openvex", "./cmd/...")
 	cmd.Stdout, cmd.Stderr = &out, &problems
 	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start govulncheck: %w", err)
