@@ -3,18 +3,20 @@
 # manifest, the container images, the chart, the manifests, and the checksums.
 #
 #   tools/release.sh v1.2.3
-#   PLATFORMS='linux/amd64' tools/release.sh v1.2.3   builds for some platforms only
+#   tools/release.sh v1.2.3 --check   only checks that the repository is ready for this version
+#
+# To build for one platform only, set PLATFORMS=linux/amd64 for the programs and ARCHITECTURES=amd64 for the image.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
 
 version=${1:-}
-if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ ]]; then
-  echo "usage: tools/release.sh vMAJOR.MINOR.PATCH" >&2
+if [[ ! $version =~ ^v[0-9]+\.[0-9]+\.[0-9]+ || ${2:---check} != --check ]]; then
+  echo "usage: tools/release.sh vMAJOR.MINOR.PATCH [--check]" >&2
   exit 2
 fi
 # The chart and deploy/capmgr.yaml are released exactly as they are checked in, so they must already refer to this
 # version's images.
-chart=$(awk '$1 == "version:" { print $2 }' deploy/chart/Chart.yaml)
+chart=$(awk '/^version:/ { print $2 }' deploy/chart/Chart.yaml)
 if [[ $version != "v$chart" ]]; then
   echo "deploy/chart/Chart.yaml has version $chart: set version and appVersion for $version, and run make generate" >&2
   exit 1
@@ -27,6 +29,11 @@ if [[ ! -d test/conformance/releases/$version ]]; then
   echo "test/conformance/releases/$version is missing: run test/conformance/releases/record.sh $version, and commit it" >&2
   exit 1
 fi
+tools/release-notes.sh "$version" >/dev/null
+if [[ ${2:-} == --check ]]; then
+  exit
+fi
+
 platforms=${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
 export GOWORK=off GOFLAGS=-buildvcs=false
 out=$PWD/_output/release

@@ -7,7 +7,14 @@ on:
 permissions:
   contents: read
 jobs:
+  # A tag for which the repository is not ready fails at once, and not after all tests.
+  check:
+    runs-on: ubuntu-latest
+    steps:
+      - uses: actions/checkout@v4
+      - run: tools/release.sh "$GITHUB_REF_NAME" --check
   ci:
+    needs: check
     uses: ./.github/workflows/ci.yaml
   release:
     needs: ci
@@ -24,7 +31,6 @@ jobs:
         with: {fetch-depth: 0}
       - uses: actions/setup-go@v5
         with: {go-version: "1.26", check-latest: true}
-      # This step comes first, so that a missing changelog section stops the release before anything is published.
       - run: tools/release-notes.sh "$VERSION" >"$RUNNER_TEMP/notes.md"
       - run: tools/release.sh "$VERSION"
       - name: push the image and the chart

@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -54,5 +55,13 @@ func TestReleaseNotes(t *testing.T) {
 		if got, err := notes(version); err == nil || !strings.Contains(got, "has no notes for "+version) {
 			t.Errorf("%s: got %q and the error %v, want an error about the missing notes", version, got, err)
 		}
+	}
+}
+
+// TestReleaseReadsTheVersionOfTheChart guards the first check of the release script, which otherwise runs only for a tag.
+func TestReleaseReadsTheVersionOfTheChart(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), root+"/tools/release.sh", "v999.0.0", "--check").CombinedOutput()
+	if err == nil || !regexp.MustCompile(`has version \d+\.\d+\.\S+: set version`).Match(out) {
+		t.Errorf("got %q and the error %v, want an error that names the version of the chart", out, err)
 	}
 }
