@@ -93,7 +93,8 @@ kuberay:
   serviceAccount: {namespace: default, name: kuberay-operator}
 
 # The agent reports the health and usage of GPUs. It needs NVIDIA's container runtime on the GPU nodes, and a namespace
-# in which pods may see the processes of their node. See docs/use/gpus.md.
+# in which pods may see the processes of their node. If the cluster has NVIDIA's dcgm-exporter, you can get the usage
+# without the agent: set configOverrides.dcgmExporter to its {namespace, name}. See docs/use/gpus.md.
 agent:
   enabled: false
   image:
