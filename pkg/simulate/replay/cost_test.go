@@ -148,3 +148,9 @@ func TestAllSystemsUseReservations(t *testing.T) {
 		checkNear(t, s.Name+": wait of the last job", float64(s.Waits[0].Longest), 0)
 	}
 }
+
+// TestBuyerLeavesFreeGPUsToOthers: b fits on the node that is booting for it, so c starts at once on the free GPU beside a.
+func TestBuyerLeavesFreeGPUsToOthers(t *testing.T) {
+	r := onLargeNodes(t, "job,submit_s,duration_s,gpus\na,0,3600,3\nb,600,3600,4\nc,660,600,1")
+	checkNear(t, "wait of c", minutesOf(compare(t, r)[0].Waits[0].Longest), 0)
+}
