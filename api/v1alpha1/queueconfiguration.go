@@ -101,6 +101,15 @@ type Scaling struct {
 	// Deprecated: Use NodeGroups.
 	Ladder []string `json:"ladder,omitempty" renamedTo:"nodeGroups"`
 
+	// TiedNodeGroups are the entries of NodeGroups that have the same preference as the entry before them. capmgr sets
+	// this field when it replaces the name of a NodePool with its node groups. It is not part of the file format.
+	TiedNodeGroups []string `json:"-"`
+
+	// SpotPolicy chooses between Spot and on-demand nodes where the order of NodeGroups does not. Auto uses Spot nodes
+	// for work that is expected to lose less by interruptions than it saves. Cheapest compares only the hourly prices.
+	// OnDemandFirst buys Spot nodes only if it can buy no others. Default: inherited, or Auto.
+	SpotPolicy SpotPolicy `json:"spotPolicy,omitempty"`
+
 	// PreemptionDelay is how long a preemptible workload waits for new nodes before it evicts other workloads. The
 	// delay starts over when nodes are launched for the workload. With 0s, the workload tries eviction first. Default:
 	// inherited, or as long as nodes can be bought.
@@ -109,3 +118,15 @@ type Scaling struct {
 	// Deprecated: Use PreemptionDelay.
 	PreferScaleUpFor *metav1.Duration `json:"preferScaleUpFor,omitempty" renamedTo:"preemptionDelay"`
 }
+
+// SpotPolicy determines how a queue chooses between Spot and on-demand nodes.
+type SpotPolicy string
+
+const (
+	// SpotAuto adds the work that interruptions are expected to destroy to the price of Spot nodes.
+	SpotAuto SpotPolicy = "Auto"
+	// SpotCheapest ignores the risk of interruptions.
+	SpotCheapest SpotPolicy = "Cheapest"
+	// SpotOnDemandFirst buys Spot nodes only if no other nodes can be bought.
+	SpotOnDemandFirst SpotPolicy = "OnDemandFirst"
+)

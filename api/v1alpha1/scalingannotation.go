@@ -22,6 +22,8 @@ func ParseScalingAnnotation(text string) (*Scaling, error) {
 		return nil, errors.New("maxMonthlyCost has an annotation of its own, " + MaxMonthlyCostAnnotation)
 	case s.MinGPUs != 0 || s.NodeGroups != nil || s.PreemptionDelay != nil:
 		return nil, errors.New("minGPUs, nodeGroups and preemptionDelay can only be set in the configuration")
+	case s.SpotPolicy != "":
+		return nil, errors.New("spotPolicy can only be set in the configuration")
 	case s.MaxGPUs == nil && s.MaxHourlyCost == nil && s.MaxNewNodesPerHour == nil && len(s.MaxNodes) == 0:
 		return nil, errors.New("must have maxGPUs, maxHourlyCost, maxNewNodesPerHour or maxNodes")
 	}

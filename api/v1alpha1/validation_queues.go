@@ -73,6 +73,9 @@ func (v *validator) scaling(s *Scaling, path *field.Path) {
 		v.unique(s.NodeGroups, i, path.Child("nodeGroups"))
 	}
 	v.notNegativeDuration(s.PreemptionDelay, path.Child("preemptionDelay"))
+	if p := s.SpotPolicy; !slices.Contains([]SpotPolicy{"", SpotAuto, SpotCheapest, SpotOnDemandFirst}, p) {
+		v.invalid(path.Child("spotPolicy"), p, "must be %s, %s or %s; got %q", SpotAuto, SpotCheapest, SpotOnDemandFirst, p)
+	}
 }
 
 func (v *validator) gpus(s *Scaling, path *field.Path) {

@@ -171,6 +171,8 @@ func TestValidate(t *testing.T) {
 		},
 		"PreemptionDelay": {queue("scaling: {preemptionDelay: -1s}"),
 			"queues.team-a.scaling.preemptionDelay: must be 0s or longer; got -1s"},
+		"SpotPolicy": {queue("scaling: {spotPolicy: Never}"),
+			`queues.team-a.scaling.spotPolicy: must be Auto, Cheapest or OnDemandFirst; got "Never"`},
 		"DiscountInPercent": {group + "pricing: {discountFactor: 28}\n",
 			"pricing.discountFactor: must be more than 0 and at most 1, such as 0.72 for a discount of 28 percent; got 28"},
 		"PriceOfAllNodes": {group + "pricing: {nodes: [{hourlyPrice: 3}]}\n",

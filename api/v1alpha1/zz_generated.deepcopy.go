@@ -988,6 +988,11 @@ func (in *Scaling) DeepCopyInto(out *Scaling) {
 		*out = make([]string, len(*in))
 		copy(*out, *in)
 	}
+	if in.TiedNodeGroups != nil {
+		in, out := &in.TiedNodeGroups, &out.TiedNodeGroups
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.PreemptionDelay != nil {
 		in, out := &in.PreemptionDelay, &out.PreemptionDelay
 		*out = new(v1.Duration)

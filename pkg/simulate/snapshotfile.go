@@ -51,7 +51,11 @@ type snapshotFile struct {
 	Autoscaler string              `json:"autoscaler,omitempty"`
 	SavedState state.SavedState    `json:"savedState,omitzero"`
 	PastUsage  *snapshot.PastUsage `json:"pastUsage,omitempty"`
-	Objects    []json.RawMessage   `json:"objects,omitempty"`
+
+	// TiedNodeGroups has the field of that name for each queue, which the configuration does not encode. See scalingsOf.
+	TiedNodeGroups map[string][]string `json:"tiedNodeGroups,omitempty"`
+
+	Objects []json.RawMessage `json:"objects,omitempty"`
 }
 
 // nodeGroupFile is a node group with its error as text.
@@ -76,6 +80,12 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		Autoscaler: s.Autoscaler,
 		SavedState: s.SavedState,
 		PastUsage:  s.PastUsage,
+	}
+	file.TiedNodeGroups = map[string][]string{}
+	for queue, scaling := range scalingsOf(s.Config) {
+		if len(scaling.TiedNodeGroups) > 0 {
+			file.TiedNodeGroups[queue] = scaling.TiedNodeGroups
+		}
 	}
 	for _, g := range s.NodeGroups {
 		f := nodeGroupFile{NodeGroup: g}
@@ -103,6 +113,20 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		return fmt.Errorf("write the snapshot: %w", err)
 	}
 	return nil
+}
+
+// scalingsOf returns the scaling settings of a configuration by queue. The defaults have an empty name.
+func scalingsOf(config *v1alpha1.Config) map[string]*v1alpha1.Scaling {
+	all := map[string]*v1alpha1.Scaling{}
+	if config.Defaults.Scaling != nil {
+		all[""] = config.Defaults.Scaling
+	}
+	for name, q := range config.Queues {
+		if q.Scaling != nil {
+			all[name] = q.Scaling
+		}
+	}
+	return all
 }
 
 // encode encodes an object together with its kind, which is not set in objects that come from informers.
@@ -147,6 +171,9 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 	var err error
 	if s.Config, _, err = v1alpha1.ParseConfig(file.Config); err != nil {
 		return nil, fmt.Errorf("config: %w", err)
+	}
+	for queue, scaling := range scalingsOf(s.Config) {
+		scaling.TiedNodeGroups = file.TiedNodeGroups[queue]
 	}
 	for _, f := range file.NodeGroups {
 		f.NodeGroup.Err = nil

@@ -94,6 +94,9 @@ func replaceEntry(config *v1alpha1.Config, entry string, groups []string) {
 		added := slices.DeleteFunc(slices.Clone(groups), func(name string) bool { return slices.Contains(s.NodeGroups, name) })
 		k := slices.Index(s.NodeGroups, entry)
 		s.NodeGroups = slices.Replace(s.NodeGroups, k, k+1, added...)
+		if len(added) > 0 { // The user has not put these groups in any order.
+			s.TiedNodeGroups = append(s.TiedNodeGroups, added[1:]...)
+		}
 	}
 	replace(config.Defaults.Scaling)
 	for _, q := range config.Queues {

@@ -12,6 +12,8 @@ type GroupZone struct {
 	Template       *Node
 	LaunchFailures []LaunchFailure
 	InterruptedAt  time.Time
+
+	InterruptedEarly bool
 }
 
 // LaunchFailure is a series of launches that the cloud refused.
@@ -55,7 +57,7 @@ func (g *NodeGroup) In(zone string) *NodeGroup {
 			in.Zone = z.Name
 			in.Template = z.Template
 			in.LaunchFailures = z.LaunchFailures
-			in.InterruptedAt = z.InterruptedAt
+			in.InterruptedAt, in.InterruptedEarly = z.InterruptedAt, z.InterruptedEarly
 			return &in
 		}
 	}

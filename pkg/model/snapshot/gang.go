@@ -152,6 +152,9 @@ type GangHistory struct {
 	PreemptedFor string // PreemptedFor is the gang for which this one was evicted as a whole. It is cleared when this gang runs again.
 	Restarts     int    // Restarts counts how often the gang was stopped to make room for others.
 
+	// Interruptions counts how often the gang has lost Spot nodes.
+	Interruptions int
+
 	LostPods  RecentPreemption // This is zero unless the gang has recently given up pods for others.
 	Preempted RecentPreemption // This is zero unless other gangs have recently made room for it.
 
@@ -189,6 +192,9 @@ type Lifetime struct {
 	CheckpointTime time.Duration
 	// CheckpointInterval is how often the gang saves its work on its own. It is 0 if it takes no regular checkpoints.
 	CheckpointInterval time.Duration
+
+	// IsSpareForSpot is true if the gang stands for spare GPUs, and the work that they are kept for mostly runs on Spot nodes.
+	IsSpareForSpot bool
 }
 
 // StartFailure describes what went wrong when capmgr tried to start a gang.

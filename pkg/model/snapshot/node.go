@@ -204,6 +204,8 @@ type NodeGroup struct {
 	Zone         string
 	CapacityType string // CapacityType is "on-demand", "spot" or "reserved". It is empty if it is unknown.
 
+	GPUModel string // GPUModel is a name such as "A10G". It is empty if it is unknown.
+
 	PlacementGroup string // PlacementGroup names the cloud's placement group, which keeps instances close together. It may be empty.
 
 	ProviderTraits
@@ -242,6 +244,8 @@ type NodeGroup struct {
 	LaunchFailures []LaunchFailure
 	// InterruptedAt is when the cloud last took back a Spot instance of this kind. It is zero unless that was recent.
 	InterruptedAt time.Time
+	// InterruptedEarly is true if such an instance had only just been launched, which shows that the pool is running out.
+	InterruptedEarly bool
 
 	// MissingResources has the declared resources that new nodes have lacked, and that the Template therefore lacks too.
 	MissingResources []MissingResource

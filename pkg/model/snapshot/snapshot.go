@@ -59,6 +59,8 @@ type Snapshot struct {
 	Relocations []*Relocation
 	// RecentPurchases lists the purchases within the last PurchaseWindow, oldest first.
 	RecentPurchases []RecentPurchase
+	// Spot is what the Spot instances of the node groups have gone through.
+	Spot SpotRecord
 
 	// ShortLivedPods records, for each namespace, when users recently deleted pods within seconds of their start. The oldest time comes
 	// first.
@@ -155,6 +157,10 @@ type PurchaseLimits struct {
 	MaxNodes map[string]int
 	// NodeGroups lists the groups in order of preference. If it is empty, the cheapest groups that fit are used.
 	NodeGroups []string
+	// TiedNodeGroups has the entries of NodeGroups that have the same preference as the entry before them.
+	TiedNodeGroups []string
+	// SpotPolicy is empty if it is inherited.
+	SpotPolicy SpotPolicy
 
 	// MaxMonthlyCost limits what the ledger charges in a calendar month. Unlike the other limits, it also keeps preemptible
 	// work off free capacity. It is nil if there is no limit.

@@ -35,6 +35,7 @@ func AddLimits(snap *snapshot.Snapshot, config *v1alpha1.Config) {
 
 func purchaseLimits(s *v1alpha1.Scaling) snapshot.PurchaseLimits {
 	limits := snapshot.PurchaseLimits{NodeGroups: s.NodeGroups, MinGPUs: int64(s.MinGPUs), MaxNodes: map[string]int{}}
+	limits.TiedNodeGroups, limits.SpotPolicy = s.TiedNodeGroups, snapshot.SpotPolicy(s.SpotPolicy)
 	if s.PreemptionDelay != nil {
 		limits.PreemptionDelay = s.PreemptionDelay.Duration
 		limits.NoPreemptionDelay = limits.PreemptionDelay == 0

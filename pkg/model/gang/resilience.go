@@ -1,0 +1,79 @@
+package gang
+
+import (
+	"time"
+)
+
+// Resilience says how well some pods of a gang cope with the sudden loss of their node. A lower value copes better.
+type Resilience int
+
+// These are the kinds of resilience.
+const (
+	Replaceable      Resilience = iota // The pods are Ray's elastic workers, and the gang goes on without them.
+	Checkpointed                       // The gang loses the work since its last checkpoint.
+	Short                              // The gang starts over, but is known to be short.
+	OftenInterrupted                   // The gang is short, but has had to start over too often.
+	Unsaved                            // The gang starts over, and its runtime is long or unknown.
+	Supporting                         // The pods have no GPUs, but the gang's GPUs cannot work without them.
+	Serving                            // The pods are the minimum of a non-preemptible service.
+	Head                               // The pod is a Ray head.
+)
+
+const (
+	// SpotNotice is how long before an interruption the cloud announces it.
+	SpotNotice = 2 * time.Minute
+	// maxShortRuntime is the longest runtime for which a gang without checkpoints risks an interruption.
+	maxShortRuntime = 6 * time.Hour
+	// maxInterruptions is how often such a gang does so.
+	maxInterruptions = 2
+)
+
+// SuitsSpot reports whether Spot nodes are worth considering for the pods.
+func (r Resilience) SuitsSpot() bool { return r <= Short }
+
+// ResilienceOf returns the resilience of a subgroup's minimum, or of its elastic pods.
+func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
+	grp := i.Group(group)
+	isRay := i.Kind == "RayCluster" || i.Kind == "RayJob"
+	switch {
+	case grp == nil:
+		return Unsaved
+	case isRay && grp == &i.Groups[0] && grp.Workers == nil:
+		return Head
+	case isRay && isElastic && !grp.NotElastic, i.IsSpareForSpot:
+		return Replaceable
+	case i.NonPreemptible && !isElastic && i.Serves():
+		return Serving
+	}
+	r := i.resilienceOfWork()
+	if r.SuitsSpot() && !isElastic && grp.Request.MilliGPU == 0 && i.Minimum.MilliGPU > 0 {
+		return Supporting
+	}
+	return r
+}
+
+func (i *Info) resilienceOfWork() Resilience {
+	switch {
+	case i.CheckpointInterval > 0 || i.savesOnNotice():
+		return Checkpointed
+	case i.Runtime == 0 || i.Runtime > maxShortRuntime:
+		return Unsaved
+	case i.Interruptions >= maxInterruptions:
+		return OftenInterrupted
+	}
+	return Short
+}
+
+// savesOnNotice reports whether the notice of an interruption leaves enough time for the checkpoint that the gang declares.
+func (i *Info) savesOnNotice() bool { return i.CheckpointTime > 0 && i.CheckpointTime <= SpotNotice }
+
+// WorkAtRisk returns the most work that an interruption can destroy, or 0 if that is unknown.
+func (i *Info) WorkAtRisk() time.Duration {
+	switch {
+	case i.savesOnNotice():
+		return i.CheckpointTime
+	case i.CheckpointInterval > 0 && i.Runtime > 0:
+		return min(i.CheckpointInterval, i.Runtime)
+	}
+	return max(i.CheckpointInterval, i.Runtime)
+}
