@@ -131,6 +131,7 @@ func (c *Cache) advance(now time.Time) {
 	changedNodes := c.newNodeBuilder(s, requests).addNodes()
 	groups.observeNodes(changedNodes)
 	c.history.nodeLosses.addTo(s, c.lastSnapshot.current)
+	c.history.groupHistory.spot.observe(s, c.history.records)
 
 	// Spare capacity follows the pods that have started on those nodes.
 	c.history.recentStarts.addTo(s, changedGangs, c.bufferCache.followsDemand() || buffers.keepsSpareGPUs())
@@ -139,6 +140,7 @@ func (c *Cache) advance(now time.Time) {
 	// Purchases need their nodes.
 	purchases.addArrivedNodes()
 	purchases.addCapacityRequests()
+	purchases.observeBoots()
 	purchases.addFailedPodSets()
 
 	c.lastSnapshot.publish(s)

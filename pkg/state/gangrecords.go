@@ -21,6 +21,9 @@ type gangRecord struct {
 	// These complete the fields of the same names in saved.
 	lostPods, preempted preemptionDetails
 
+	// interruptedAt is when saved.Interruptions last grew.
+	interruptedAt time.Time
+
 	preemptedFor string // See snapshot.Gang.
 	resumedAt    time.Time
 	endSeenAt    time.Time // This stands in for the end of a RayJob whose status has no time.
@@ -53,6 +56,8 @@ type gangRecords struct {
 	toSave  map[snapshot.GangID]*gangRecord
 	stopped stoppedControllers
 	scratch gangRecord // See edit.
+	// interrupted is like stopped, but counts the restarts after Spot interruptions.
+	interrupted stoppedControllers
 }
 
 func newGangRecords(t *tracker, last *lastSnapshot) *gangRecords {
@@ -62,6 +67,8 @@ func newGangRecords(t *tracker, last *lastSnapshot) *gangRecords {
 		byID:    map[snapshot.GangID]*gangRecord{},
 		toSave:  map[snapshot.GangID]*gangRecord{},
 		stopped: stoppedControllers{},
+
+		interrupted: stoppedControllers{},
 	}
 }
 
@@ -141,6 +148,10 @@ func (all *gangRecords) complete(g *snapshot.Gang, defaults defaultQueues, s *sn
 		if r.saved.Restarts == 0 {
 			r.saved.Restarts = all.stopped.inheritedRestarts(g)
 		}
+		if r.saved.Interruptions == 0 {
+			r.saved.Interruptions = all.interrupted.inheritedRestarts(g)
+		}
+		g.Interruptions = r.saved.Interruptions
 		g.AwaitedVolumes, g.VolumeProblem = r.volumes.claims, r.volumes.problem
 		g.HasReservation, g.Restarts = r.saved.Reserved, r.saved.Restarts
 		r.setPreemption(g, isBefore)

@@ -92,7 +92,7 @@ func (b *groupBuilder) observeNodes(changed []*snapshot.Node) {
 func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
 	g.InstanceType, g.CapacityType = observed.InstanceType, observed.CapacityType
 	g.Zone = cmp.Or(config.Zone, observed.Zone)
-	g.PlacementGroup = observed.PlacementGroup
+	g.PlacementGroup, g.GPUModel = observed.PlacementGroup, observed.Template.GPUModel
 	g.Desired, g.Updating = observed.Desired, observed.Updating
 	g.MaxIsOfCloud = observed.Max < g.Max
 	g.Min, g.Max = max(g.Min, observed.Min), min(g.Max, observed.Max)
@@ -126,6 +126,9 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 	b.markKeptInstances(g)
 	b.setReservations(g, observed)
 	b.setTemplates(g, config, observed)
+	if g.CapacityType == "" && g.Template.HasSpotLabel() { // An external autoscaler does not say what it launches.
+		g.CapacityType = v1alpha1.CapacityTypeSpot
+	}
 }
 
 // setTemplates describes the new nodes of a group, in each of its zones.

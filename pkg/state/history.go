@@ -67,6 +67,7 @@ type groupHistory struct {
 	interrupted map[string]time.Time  // See SavedState.InterruptedPools.
 	zoneLabels  zoneLabels
 	absent      absentResources
+	spot        spotHistory
 }
 
 func newGroupHistory() groupHistory {

@@ -140,6 +140,22 @@ func (b *groupBuilder) launchFailuresOf(g *snapshot.NodeGroup) (failures []snaps
 // interruptionRetention is how long the interruption of a Spot instance is remembered.
 const interruptionRetention = time.Hour
 
+// earlyInterruption is the age below which the interruption of an instance shows that new ones will not last either.
+const earlyInterruption = 15 * time.Minute
+
+// earlySuffix turns the key of a pool in SavedState.InterruptedPools into the key for its early interruptions.
+const earlySuffix = "/early"
+
+// isYoung reports whether the instance of a node was launched within earlyInterruption.
+func (b *groupBuilder) isYoung(n *snapshot.Node) bool {
+	g := b.snapshot.NodeGroup(n.Group)
+	if g == nil {
+		return false
+	}
+	i := g.Instance(n.InstanceID)
+	return i != nil && b.snapshot.Now.Sub(i.Launched) < earlyInterruption
+}
+
 // markInterruptedGroups marks the groups and zones whose spot instances the cloud is taking back.
 func (b *groupBuilder) markInterruptedGroups(changed []*snapshot.Node) {
 	seen, now := b.groupHistory.interrupted, b.snapshot.Now
@@ -150,6 +166,9 @@ func (b *groupBuilder) markInterruptedGroups(changed []*snapshot.Node) {
 	for _, n := range changed {
 		if n.Interruption == cloud.SpotInterruption && n.Group != "" {
 			seen[pool(n.Group, n.Zone)] = now
+			if b.isYoung(n) {
+				seen[pool(n.Group, n.Zone)+earlySuffix] = now
+			}
 		}
 	}
 	maps.DeleteFunc(seen, func(_ string, at time.Time) bool { return now.Sub(at) >= interruptionRetention })
@@ -158,8 +177,10 @@ func (b *groupBuilder) markInterruptedGroups(changed []*snapshot.Node) {
 	}
 	for _, g := range b.snapshot.NodeGroups {
 		g.InterruptedAt = seen[pool(g.Name, g.Zone)]
+		_, g.InterruptedEarly = seen[pool(g.Name, g.Zone)+earlySuffix]
 		for k := range g.Zones {
 			g.Zones[k].InterruptedAt = seen[pool(g.Name, g.Zones[k].Name)]
+			_, g.Zones[k].InterruptedEarly = seen[pool(g.Name, g.Zones[k].Name)+earlySuffix]
 		}
 	}
 }

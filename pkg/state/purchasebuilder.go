@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -145,6 +146,25 @@ func (b *purchaseBuilder) requestedInstances(r *v1alpha1.CapacityRequest, group 
 	return slices.Compact(instances)
 }
 
+// observeBoots records the launches of open requests whose nodes are all usable.
+func (b *purchaseBuilder) observeBoots() {
+	maps.DeleteFunc(b.purchases.booted, func(k launchKey, _ bool) bool { return b.purchases.requests[k.request] == nil })
+	for _, r := range b.purchases.requests {
+		if len(r.Spec.Nodes) < 2 || isClosed(r) { // A single node group is always to blame.
+			continue
+		}
+		for _, n := range r.Spec.Nodes {
+			instances, usable := b.requestedInstances(r, n.NodeGroup), int32(0)
+			for _, node := range b.snapshot.Nodes {
+				if node.Usable && node.Group == n.NodeGroup && slices.Contains(instances, node.InstanceID) {
+					usable++
+				}
+			}
+			b.purchases.booted[launchKey{requestKey(r), n.NodeGroup}] = usable >= n.Count
+		}
+	}
+}
+
 // addFailedPodSets reads the failed CapacityRequests to find out for which pod sets the nodes of each group have not worked.
 func (b *purchaseBuilder) addFailedPodSets() {
 	type key struct{ group, podSet string }
@@ -157,6 +177,9 @@ func (b *purchaseBuilder) addFailedPodSets() {
 			continue
 		}
 		for _, n := range r.Spec.Nodes {
+			if c.Reason == v1alpha1.ReasonProvisionTimeout && b.purchases.booted[launchKey{requestKey(r), n.NodeGroup}] {
+				continue
+			}
 			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
 			h := failed[k]
 			h.PodSetHash, h.Group = k.podSet, k.group

@@ -29,6 +29,8 @@ type purchaseCache struct {
 	recorded []PurchaseRecord
 	// releasing has the instances of failed purchases, which are about to be terminated.
 	releasing map[string]bool
+	// booted has the launches whose nodes were all usable while their request was open. They are not to blame if it times out.
+	booted map[launchKey]bool
 }
 
 func newPurchaseCache(t *tracker, s *settings, last *lastSnapshot, pods *podCache, nodes *nodeCache) *purchaseCache {
@@ -39,6 +41,7 @@ func newPurchaseCache(t *tracker, s *settings, last *lastSnapshot, pods *podCach
 		pods:     pods,
 		nodes:    nodes,
 		requests: map[types.NamespacedName]*v1alpha1.CapacityRequest{},
+		booted:   map[launchKey]bool{},
 		deleted:  map[types.UID]*v1alpha1.CapacityRequest{},
 	}
 }

@@ -22,6 +22,8 @@ type SavedGang struct {
 	Finishing bool `json:"finishing,omitempty"`
 	// Restarts counts how often the gang, or one that it replaces, was stopped for another gang.
 	Restarts int `json:"restarts,omitempty"`
+	// Interruptions counts how often the gang, or one that it replaces, has lost Spot nodes.
+	Interruptions int `json:"interruptions,omitempty"`
 	// Reserved is true if the last decision reserved capacity for the gang.
 	Reserved bool `json:"reserved,omitempty"`
 	// Admission says how the running gang was admitted, if its labels now ask for something else.

@@ -32,6 +32,8 @@ type SavedState struct {
 	AbsentResources []AbsentResource `json:"absentResources,omitempty"`
 	// Prices holds the published prices that are in use.
 	Prices cloud.Prices `json:"prices,omitzero"`
+	// Spot records how often Spot instances have been interrupted.
+	Spot SavedSpotRecord `json:"spot,omitzero"`
 	// Series holds the runtimes of recurring workloads.
 	Series map[string]Series `json:"series,omitempty"`
 	// AutoscalerWaits records since when pods have been waiting for the cluster's own autoscaler.
@@ -103,6 +105,7 @@ func (m *memories) restore(saved SavedState, groups []v1alpha1.NodeGroup) {
 	}
 	maps.Copy(m.groupHistory.interrupted, saved.InterruptedPools)
 	m.groupHistory.absent.records = slices.Clone(saved.AbsentResources)
+	m.groupHistory.spot.record = saved.Spot
 	maps.Copy(m.runs.series, saved.Series)
 	maps.Copy(m.nodeLosses, saved.NodeLosses)
 	m.queueHistory.missingSince, m.queueHistory.formerDefault = saved.MissingQueues, saved.DefaultQueue
@@ -116,6 +119,7 @@ func (m *memories) save(now time.Time) SavedState {
 		NodeTemplates: maps.Clone(m.groupHistory.templates),
 		Preemptions:   m.records.savedPreemptions(now),
 		Gangs:         m.records.savedGangs(now),
+		Spot:          m.groupHistory.spot.record,
 		MissingQueues: m.queueHistory.missingSince,
 		Rejections:    m.faults.saved(),
 
@@ -143,6 +147,7 @@ func (m *memories) isSaved(saved SavedState, now time.Time) bool {
 		slices.Equal(m.autoscalerWaits.saved(now), saved.AutoscalerWaits) &&
 		maps.EqualFunc(m.nodeLosses, saved.NodeLosses, NodeLoss.equal) &&
 		slices.EqualFunc(m.groupHistory.absent.records, saved.AbsentResources, AbsentResource.equal) &&
+		m.groupHistory.spot.isSaved(saved.Spot) &&
 		m.runs.isSaved(saved.Series, now) &&
 		slices.Equal(m.faults.saved(), saved.Rejections)
 }

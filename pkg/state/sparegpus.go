@@ -60,6 +60,7 @@ func (b *bufferBuilder) addSpareGPUs(starts *recentStarts) {
 	}
 	most := min(maxBufferPods, int(allowed/typical.request.MilliGPU))
 	g := b.gangOfBuffer(typical.first.Namespace, spareName, spareName, typical.queue)
+	g.IsSpareForSpot = b.snapshot.NodeGroup(typical.nodeGroup).IsSpot()
 	b.setPods(g, standInFor(typical.first.Object), 0)
 	b.snapshot.Buffers = []snapshot.Buffer{{Gang: g, SpareFactor: spareFactor, MaxPods: most, MaxPercent: percent, KeepsIdleNodes: isAutomatic}}
 }
