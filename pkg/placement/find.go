@@ -122,6 +122,7 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 	m.Evaluated++
 	if s.Accept != nil && !s.Accept(n) || s.Admit != nil && !s.Admit(p, n) ||
 		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
+		m.IsShunned(p, n) ||
 		s.HasTopology() && m.Excludes(p, n, s) ||
 		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
 		return "excluded", nil // Diagnose works out which rule applies.

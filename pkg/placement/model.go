@@ -99,6 +99,10 @@ type Model struct {
 	// Ending holds the nodes that have a DrainAt time.
 	Ending []*snapshot.Node
 
+	// Shuns keeps pods off nodes that they fit, because they can get a kind of node that suits them better. It may be nil.
+	Shuns      func(*snapshot.Pod, *Node) bool
+	hasShunned bool
+
 	// Spent is the cost, in dollars, of keeping nodes running for longer because of the decision's placements.
 	Spent   float64
 	updates uint64 // This counts the calls of Update.
@@ -232,6 +236,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 	m.Vacancies, m.hasWithheld = nil, false
 	clear(m.diagnoses)
 	clear(m.surveys)
+	m.Shuns, m.hasShunned = nil, false
 	m.unusable, m.Ending = m.unusable[:0], m.Ending[:0]
 	for _, n := range m.Notable {
 		if !n.DrainAt.IsZero() {

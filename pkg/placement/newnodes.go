@@ -11,7 +11,7 @@ func (m *Model) CountOnNew(pods []*snapshot.Pod, next *snapshot.Node) int {
 	m.AddPurchased(next)
 	n := m.Upcoming[len(m.Upcoming)-1]
 	for k, p := range pods {
-		if !n.suffices(p, p.RequestOn(next), false) {
+		if !n.suffices(p, p.RequestOn(next), false) || m.IsShunned(p, n) {
 			return k
 		}
 		m.Evaluated++

@@ -14,4 +14,6 @@ func (m *Model) outlasts(p *snapshot.Pod, n *Node) bool {
 }
 
 // DependsOnGang reports whether equal pods of different gangs may fit different nodes.
-func (m *Model) DependsOnGang() bool { return m.Reservations > 0 || len(m.Ending) > 0 || m.hasWithheld }
+func (m *Model) DependsOnGang() bool {
+	return m.Reservations > 0 || len(m.Ending) > 0 || m.hasShunned || m.hasWithheld
+}

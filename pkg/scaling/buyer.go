@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -31,6 +30,7 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
 		setbacks: map[role]*setback{}, shared: map[role][]string{},
 	}
+	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
 		for k := range b.choices {
 			b.choices[k].turn = p.turnOf(&b.choices[k].Offer, p.gang.PodSetHash, p.gang.Created)
@@ -62,6 +62,8 @@ func (b *buyer) place(s placement.Search) (bool, error) { return b.Nodes.Place(b
 type buyer struct {
 	*Purchase
 	pods []*snapshot.Pod
+	// isElastic is true if the pods are beyond the minimum of their gang.
+	isElastic bool
 	// began is the number of changes in the model when the placement began.
 	began     int
 	choices   []choice
@@ -83,8 +85,6 @@ type choice struct {
 	Offer
 	tier tier
 	turn int64 // See turnOf.
-	// preference is the position of the node group in the queue's list, or 0 if the queue has no list.
-	preference int
 	// rank is the position among the purchase's offers.
 	rank int
 }
@@ -126,13 +126,9 @@ type boughtNode struct {
 // would be stopped without replacement nodes.
 func (p *Purchase) choices() (choices []choice) {
 	choices = make([]choice, 0, len(p.offers))
-	preference := 0
 	for rank, o := range p.offers {
-		if p.ranked && rank > 0 && o.Group.Name != p.offers[rank-1].Group.Name {
-			preference++
-		}
 		add := func(o Offer, t tier) {
-			choices = append(choices, choice{Offer: o, tier: t, preference: preference, rank: rank})
+			choices = append(choices, choice{Offer: o, tier: t, rank: rank})
 		}
 		add(o, regularTier)
 		if reserved := o; o.reserved != nil {
@@ -144,9 +140,7 @@ func (p *Purchase) choices() (choices []choice) {
 			add(delivered, partialTier)
 		}
 		if o.Backoff.Cause == SpotInterrupted && len(p.gang.Running) > 0 && !p.gang.HasMinimum {
-			g := *o.Group
-			g.InterruptedAt = time.Time{}
-			add(offerOf(p.Snapshot.Now, &g, p.Snapshot.LimitsCost()), lastResortTier)
+			add(p.withoutInterruptionPause(o), lastResortTier)
 		}
 	}
 	return choices
@@ -195,6 +189,9 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[plac
 			}
 		}
 		if nodes := b.mixFor(pods, s); nodes != nil && !yield(option(nodes[0], nodes[1:], true)) {
+			return
+		}
+		if nodes := b.hostingMix(pods, s); nodes != nil && !yield(option(nodes[0], nodes[1:], true)) {
 			return
 		}
 		why.progress = max(why.progress, len(b.Nodes.Changes))
@@ -249,7 +246,7 @@ func (b *buyer) inOrder(pod *snapshot.Pod) []*choice {
 			estimates = append(estimates, estimate{choice: c})
 		case c.tier != reservedTier || !wastesGPUs(pod, c.Offer):
 			nodes := leastNodes(request, c.Offer)
-			estimates = append(estimates, estimate{c, b.nodePrice(&c.Offer) * snapshot.Dollars(nodes), nodes})
+			estimates = append(estimates, estimate{c, b.nodePrice(&c.Offer, pod.Group) * snapshot.Dollars(nodes), nodes})
 		}
 	}
 	slices.SortStableFunc(estimates, func(x, y estimate) int {
@@ -294,7 +291,7 @@ func (b *buyer) buy(pods []*snapshot.Pod, node boughtNode, s *placement.Search, 
 	}
 	b.Nodes.AddPurchased(b.expectedNode(c.Offer))
 	b.tally(c, 1)
-	node.price = b.nodePrice(&c.Offer)
+	node.price = b.nodePrice(&c.Offer, node.role.group)
 	b.bought = append(b.bought, node)
 	b.Journal.Record(func() {
 		b.tally(c, -1)
@@ -316,9 +313,10 @@ func (b *buyer) tally(c *choice, nodes int) {
 
 // Cost implements placement.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
 // off, give each offer its turn, keep the GPU pods in one zone, use reserved instances, give equal pods one GPU model from one entry of
-// the queue's list, follow that list, leave room for followers, cost little, and use few node groups and nodes.
+// the queue's list, follow that list, keep fragile work off Spot nodes, leave room for followers, cost little, and use
+// few node groups and nodes.
 func (b *buyer) Cost() []int64 {
-	var reserved, turns, unlike, preference, unshared, price, scattered int64
+	var reserved, turns, unlike, preference, fragile, unshared, price, scattered int64
 	worst, billed := regularTier, map[role][]boughtNode{}
 	for _, n := range b.bought {
 		worst = max(worst, n.tier)
@@ -342,6 +340,9 @@ func (b *buyer) Cost() []int64 {
 			if n.instanceType() != first.instanceType() {
 				percent = mixedPercent
 			}
+			if b.isLastChoice(&n.Offer, r.group, b.isElastic) {
+				fragile = 1
+			}
 			if b.shared[r] != nil && !slices.Contains(b.shared[r], n.instanceType()) {
 				unshared = 1
 			}
@@ -349,7 +350,7 @@ func (b *buyer) Cost() []int64 {
 		turns, preference, price = turns+turn, preference+int64(first.preference), price+sum*100/percent
 	}
 	zones := min(max(int64(len(b.Nodes.Zones(b.gang.Gang))), 1), 2)
-	return []int64{int64(worst), turns, zones, -reserved, unlike, preference, unshared, price, scattered, int64(len(b.bought))}
+	return []int64{int64(worst), turns, zones, -reserved, unlike, preference, fragile, unshared, price, scattered, int64(len(b.bought))}
 }
 
 // leastNodes returns a lower bound for the number of an offer's nodes that a request needs. It compares only totals, and ignores how well

@@ -26,6 +26,11 @@ type Offer struct {
 	// RetryAt is when a part of the offer becomes available before Until, or zero if none does.
 	RetryAt time.Time
 
+	// preference is the position of the node group in the list of a queue, or 0 if the queue has no list.
+	preference int
+	// liftedInterruption is the InterruptedAt of a group whose pause does not apply to this offer.
+	liftedInterruption time.Time
+
 	// Begins is the start of the capacity reservation that the offer is waiting for, or zero if it is not waiting for one.
 	Begins time.Time
 	// reserved is a copy of Group that has no price and is limited to the free reserved instances. It is nil if there are none.

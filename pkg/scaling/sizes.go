@@ -61,7 +61,7 @@ func (o *Offer) modelFor(r role) string {
 		return ""
 	}
 	family, _, _ := strings.Cut(o.instanceType(), ".")
-	return family
+	return cmp.Or(o.Group.GPUModel, family)
 }
 
 // contenders returns the choices among which only the price decides for some equal pods, with one choice for each node group. It returns
@@ -93,7 +93,7 @@ func (b *buyer) contenders(pods []*snapshot.Pod, s *placement.Search) (found []*
 func (b *buyer) sizesOf(choices []*choice, pods []*snapshot.Pod) (sizes []size) {
 	for _, c := range choices {
 		if n := b.Nodes.CountOnNew(pods, b.expectedNode(c.Offer)); n > 0 {
-			sizes = append(sizes, size{c, n, b.nodePrice(&c.Offer)})
+			sizes = append(sizes, size{c, n, b.nodePrice(&c.Offer, pods[0].Group)})
 		}
 	}
 	slices.SortStableFunc(sizes, func(x, y size) int { return cmp.Compare(int64(x.price)*int64(y.pods), int64(y.price)*int64(x.pods)) })

@@ -23,25 +23,29 @@ type failure struct {
 	at time.Time
 	// lost is the time that a gang loses if it happens again.
 	lost time.Duration
-	// isOfOthers is true if it happened to other pods, so that it may not apply to these.
-	isOfOthers bool
+	// keepsTurn is true if the failure says too little about the next purchase, for example because it happened to other pods.
+	keepsTurn bool
 }
 
-// failuresOf returns the failures of a node group, as a gang with the given pod set sees them.
-func failuresOf(g *snapshot.NodeGroup, podSet string) (all []failure) {
+// failuresOf returns the failures of an offer, as a gang with the given pod set sees them.
+func failuresOf(o *Offer, podSet string) (all []failure) {
+	g := o.Group
 	for _, f := range g.LaunchFailures {
 		all = append(all, failure{at: f.Last, lost: refusalTime})
 	}
 	for _, f := range g.FailedPodSets {
 		switch {
 		case f.TimedOut && !hasRecovered(g, f.Last):
-			all = append(all, failure{at: f.Last, lost: g.ProvisionTimeout, isOfOthers: f.PodSetHash != podSet})
+			all = append(all, failure{at: f.Last, lost: g.ProvisionTimeout, keepsTurn: f.PodSetHash != podSet})
 		case f.PodSetHash == podSet:
 			all = append(all, failure{at: f.Last, lost: g.ExpectedBootTime})
 		}
 	}
 	if !g.InterruptedAt.IsZero() {
 		all = append(all, failure{at: g.InterruptedAt, lost: g.ExpectedBootTime})
+	}
+	if !o.liftedInterruption.IsZero() { // The rate of interruptions covers the risk, so this only favors other pools.
+		all = append(all, failure{at: o.liftedInterruption, lost: refusalTime, keepsTurn: true})
 	}
 	return all
 }
@@ -55,8 +59,8 @@ func hasRecovered(g *snapshot.NodeGroup, failed time.Time) bool {
 // Among the others, the one whose last failure is the oldest comes first.
 func (m *Market) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
 	since = latest(since, m.Snapshot.Now.Add(-turnMemory))
-	for _, f := range failuresOf(o.Group, podSet) {
-		if !f.isOfOthers && !f.at.Before(since) {
+	for _, f := range failuresOf(o, podSet) {
+		if !f.keepsTurn && !f.at.Before(since) {
 			turn = max(turn, 1+int64(f.at.Sub(since)/time.Second))
 		}
 	}

@@ -85,7 +85,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 		}
 	}
 	w.Lacks = w.Lacks || missing > 0
-	for _, o := range offers {
+	for _, o := range w.warmOffers(path, offers) {
 		if missing <= 0 || o.Template == nil || o.Template.Allocatable.MilliGPU <= 0 {
 			continue
 		}

@@ -17,6 +17,7 @@ type decider struct {
 	promises promises
 	pricer   pricer
 	finder   finder
+	spot     spotFilter
 	chooser  chooser
 	reserver reserver
 	turns    turns
@@ -34,6 +35,9 @@ func newDecider(s *Scheduler) *decider {
 	s.queues.Fits = d.finder.fitsNow
 	if d.market != nil {
 		d.market.Followers = d.turns.followers
+	}
+	if s.nodes.HasSpot() {
+		d.spot.shunned, s.nodes.Shuns = map[*snapshot.Pod]shunned{}, d.spot.shuns
 	}
 	d.writer.reportQueues()
 	d.accounts.reportBudgets()
@@ -73,8 +77,10 @@ func (d *decider) connect() {
 		unschedulable: map[podSet]facts.Result{},
 		room:          map[*gang.Info][]*placement.Node{},
 	}
+	d.spot = spotFilter{decision: d.decision, rules: &d.rules, promises: &d.promises}
 	d.chooser = chooser{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, promises: &d.promises, pricer: &d.pricer, finder: &d.finder,
+		spot: &d.spot,
 	}
 	d.reserver = reserver{
 		decision: d.decision, rules: &d.rules, finder: &d.finder,

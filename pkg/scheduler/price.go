@@ -102,8 +102,11 @@ func (pc *pricer) priceOf(c *comparison, w way, found *facts.Result) price {
 // nodes that run for it alone count.
 func (pc *pricer) costOfNodes(c *comparison, found *facts.Result) (dollars float64) {
 	g := c.item.Gang
+	if found.Purchase != nil {
+		dollars = inDollars(found.Purchase.Premium().For(g.RuntimeOrGuess()))
+	}
 	if g.Runtime > 0 {
-		return pc.nodes.Spent - c.spent
+		return dollars + pc.nodes.Spent - c.spent
 	}
 	for _, n := range pc.nodes.RunningOnlyFor(found.Placed) {
 		dollars += inDollars(pc.snapshot.NodeGroup(n.Group).Price.For(g.RuntimeOrGuess()))

@@ -42,7 +42,7 @@ func (wr *writer) finish() *plan.Plan {
 	wr.noteBorrowers()
 	wr.writeStatuses()
 	wr.plan.Evaluated, wr.plan.CutShort = wr.nodes.Evaluated, wr.nodes.CutShort
-	wr.queues.Fits = nil // This function would keep the whole decision in memory.
+	wr.queues.Fits, wr.nodes.Shuns = nil, nil // These functions would keep the whole decision in memory.
 	return wr.plan
 }
 

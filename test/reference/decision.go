@@ -113,7 +113,7 @@ func (d *decision) everythingHeld() question {
 		if bound := d.nodeOf(p); bound != nil {
 			return n == bound
 		}
-		return d.isOpenTo(p, n) && !d.awaitsBind(n, p.role.gang)
+		return d.isOpenTo(p, n) && !d.mayPassOver(n, p) && !d.awaitsBind(n, p.role.gang)
 	}
 	for _, g := range d.gangs {
 		isVictim := slices.ContainsFunc(g.running(), func(p *pod) bool { return slices.Contains(d.leaving, p) })
@@ -351,7 +351,7 @@ func (d *decision) checkPurchases() {
 func (d *decision) isAsGoodAsNew(n *node, p *pod) bool {
 	g := p.role.gang
 	mayCostMore := g.runtime > 0 && p.needs.gpu > 0 && n.isBilled() // It would have to keep running until the gang ends.
-	return !mayCostMore && !d.isKeptForAnother(n, g) && !d.mayBeDenied(n, p)
+	return !mayCostMore && !d.mayPassOver(n, p) && !d.isKeptForAnother(n, g) && !d.mayBeDenied(n, p)
 }
 
 // checkFitsWith reports a violation if a gang's minimum does not fit even in an empty cluster with the requested nodes added. The gang may

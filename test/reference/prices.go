@@ -109,6 +109,9 @@ func (d *decision) otherPurchase(bought purchase, isBetter func([]*simulate.Grou
 		return !othersWait && len(d.leaving) == 0 && !n.booting && d.isAsGoodAsNew(n, p) && !d.hasRefusedBind(n)
 	}
 	q.accepts = func(p placement) bool {
+		if slices.ContainsFunc(p, func(a assignment) bool { return d.mayPassOver(a.node, a.pod) }) {
+			return false
+		}
 		var nodes []*simulate.Group
 		for _, n := range p.newNodes() {
 			nodes = append(nodes, n.group)

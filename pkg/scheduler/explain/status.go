@@ -14,6 +14,9 @@ import (
 // statusOf returns the status of a gang. The outcome may belong to an equal gang that was tried in its place.
 func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := x.outcomeStatus(o, g)
+	if s.Reason == plan.Running || s.Reason == plan.WaitingForNodes {
+		x.addSpotChoice(o, &s)
+	}
 	if len(g.Running) > 0 && o.Eviction == nil {
 		x.addIdlePolicy(g, &s)
 	}

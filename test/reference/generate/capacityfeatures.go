@@ -108,6 +108,9 @@ func spot(s *scene, g *sceneGroup, d dice) bool {
 		return false
 	}
 	g.cloud["spot"] = true
+	if d.about("policy").chance(0.5) {
+		child(s.config, "defaults", "scaling")["spotPolicy"] = string(v1alpha1.SpotCheapest)
+	}
 	if pool, ok := g.config["karpenter"].(object); ok {
 		pool["capacityType"] = v1alpha1.CapacityTypeSpot
 	}

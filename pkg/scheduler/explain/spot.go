@@ -1,0 +1,100 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+)
+
+// spotUse identifies the pods of a subgroup that have the same kind of node for the same reason.
+type spotUse struct {
+	group             string
+	isElastic, isSpot bool
+}
+
+// addSpotChoice says why a gang has Spot or on-demand nodes, if its queue may buy both.
+func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
+	if x.Market == nil || !slices.ContainsFunc(x.Snapshot.NodeGroups, (*snapshot.NodeGroup).IsSpot) {
+		return
+	}
+	path := x.Queues.Path(o.Queue)
+	purchase, policy := x.Market.NewPurchase(o.Info, path), x.Snapshot.SpotPolicyOf(path)
+	var clauses []string
+	for use, pod := range x.spotUses(o) {
+		if choice := purchase.SpotChoiceFor(pod, use.isElastic); choice.HasBoth {
+			// The expected loss changes over time, and says nothing about the nodes that a gang got earlier.
+			choice.RisksTooMuch = choice.RisksTooMuch && len(o.Running) == 0
+			clauses = append(clauses, spotClause(use.isSpot, o.ResilienceOf(use.group, use.isElastic), choice, policy))
+		}
+	}
+	if len(clauses) > 0 {
+		slices.Sort(clauses)
+		s.Message = s.Message.Then("It gets %s", strings.Join(slices.Compact(clauses), ", and "))
+	}
+}
+
+// spotUses returns one pod for each use of the node groups by a gang's running and placed pods.
+func (x *Explainer) spotUses(o *facts.Outcome) map[spotUse]*snapshot.Pod {
+	placed := slices.DeleteFunc(x.Nodes.PlacedSince(0, o.ID), func(c snapshot.PlannedChange) bool { return c.Pod.Node != "" })
+	for _, p := range o.Running {
+		placed = append(placed, snapshot.PlannedChange{Pod: p, Node: x.Snapshot.Node(p.Node)})
+	}
+	uses, counts := map[spotUse]*snapshot.Pod{}, map[string]int{}
+	for _, isSpot := range []bool{false, true} { // The pods on on-demand nodes count as the minimum first.
+		for _, c := range placed {
+			grp := o.Group(c.Pod.Group)
+			if c.Node == nil || grp == nil || x.Snapshot.IsSpot(c.Node) != isSpot {
+				continue
+			}
+			counts[grp.Name]++
+			if g := x.Snapshot.NodeGroup(c.Node.Group); g != nil && !g.OnlyReserved() {
+				uses[spotUse{grp.Name, counts[grp.Name] > grp.Min, isSpot}] = c.Pod
+			}
+		}
+	}
+	return uses
+}
+
+// resilienceClauses complete the sentence "It gets" for pods that have the kind of node that suits them.
+var resilienceClauses = map[gang.Resilience]string{
+	gang.Replaceable:      "Spot nodes for its elastic workers because it can go on without them",
+	gang.Checkpointed:     "Spot nodes because it saves checkpoints",
+	gang.Short:            "Spot nodes because its runtime is short",
+	gang.OftenInterrupted: "on-demand nodes because it has been interrupted repeatedly",
+	gang.Unsaved:          "on-demand nodes because it has neither regular checkpoints nor a known short runtime",
+	gang.Supporting:       "on-demand nodes for its pods without GPUs because the others depend on them",
+	gang.Serving:          "on-demand nodes for its minimum because it is a non-preemptible service",
+	gang.Head:             "an on-demand node for its head because a Ray cluster ends with its head",
+}
+
+func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, policy snapshot.SpotPolicy) string {
+	nodes := "on-demand nodes"
+	if isSpot {
+		nodes = "Spot nodes"
+	}
+	isAuto := policy == snapshot.SpotAuto
+	switch {
+	case isAuto && r == gang.Head && !isSpot:
+		return resilienceClauses[r]
+	case isAuto && r == gang.Head && !choice.ListsSpotFirst:
+		return "a Spot node for its head because no other node was available"
+	case choice.IsListed && choice.ListsSpotFirst == isSpot:
+		return nodes + " because its queue lists them first"
+	case choice.IsListed, policy == snapshot.SpotOnDemandFirst && isSpot:
+		return nodes + " because they were free or the preferred ones were not available"
+	case !isAuto:
+		return nodes + " because the spotPolicy of its queue is " + string(policy)
+	case r.SuitsSpot() == isSpot:
+		return resilienceClauses[r]
+	case isSpot:
+		return "Spot nodes because no on-demand nodes were available"
+	case choice.RisksTooMuch:
+		return "on-demand nodes because interruptions would cost more than Spot nodes save"
+	}
+	return "on-demand nodes where Spot nodes were not available or would not have saved money"
+}
