@@ -27,6 +27,7 @@ type experiment struct {
 	variesRuntimes bool
 	// defaultsOnly is set if the baselines run only with their default settings.
 	defaultsOnly bool
+	cache        cache
 	// spotLifetime is the mean time until a Spot instance is interrupted. It is zero if there are no Spot instances.
 	spotLifetime time.Duration
 	// workloads, if there are any, replace the traces.

@@ -19,9 +19,9 @@ import (
 )
 
 type options struct {
-	traces       []string
-	output, only string
-	short        bool
+	traces              []string
+	output, only, cache string
+	short               bool
 }
 
 func main() {
@@ -29,6 +29,7 @@ func main() {
 	flag.StringVar(&o.output, "output", "_output/money", "folder for the results and the picture")
 	flag.StringVar(&o.only, "only", "", "names of the experiments to run, separated by commas (default: all)")
 	flag.BoolVar(&o.short, "short", false, "run only the experiments with goals, and only defaults against defaults")
+	flag.StringVar(&o.cache, "cache", "", "folder that keeps the results of the baselines; delete it when they or the experiments change")
 	flag.Parse()
 	o.traces = flag.Args()
 	debug.SetGCPercent(800) // A simulation makes much garbage, and keeps little.
@@ -71,6 +72,7 @@ func (o options) experiments() (selected []experiment, err error) {
 		if !isDefault && !slices.Contains(only, e.name) {
 			continue
 		}
+		e.cache = cache(o.cache)
 		if o.short {
 			e.defaultsOnly, e.variesRuntimes = true, false
 		}

@@ -135,15 +135,15 @@ func (m *measurement) runBaselines(e experiment) error {
 	if err != nil {
 		return err
 	}
-	run := func(b baseline) point {
-		p, failure := pointOf(r, runBaseline[b](r))
+	record := func(result *replay.Result) point {
+		p, failure := pointOf(r, result)
 		if failure != nil {
 			err = fmt.Errorf("run %s in the experiment %s: %w", m.name, e.name, failure)
 		}
 		return p
 	}
 	r.Baselines.OwnDefaults = true
-	m.reference, m.karpenter = run(gangScheduler), run(karpenter)
+	m.reference, m.karpenter = record(r.GangsOnly()), record(r.Consolidating())
 	if !e.tunesBaselines() {
 		return err
 	}
@@ -151,7 +151,11 @@ func (m *measurement) runBaselines(e experiment) error {
 	for _, s := range settings() {
 		r.Baselines = replay.BaselineSettings{IdleTime: new(time.Duration(s.idleMinutes) * time.Minute), PlaceholderGPUs: s.placeholderGPUs}
 		for b := range baselines {
-			m.frontiers[b] = append(m.frontiers[b], run(b))
+			result, failure := e.cache.result(fmt.Sprint(e.name, s, b, r.Jobs), func() *replay.Result { return runBaseline[b](r) })
+			if failure != nil {
+				return fmt.Errorf("keep the result of a baseline: %w", failure)
+			}
+			m.frontiers[b] = append(m.frontiers[b], record(result))
 		}
 	}
 	return err
