@@ -56,7 +56,7 @@ type machine struct {
 type note struct {
 	group         string
 	isTerminating bool
-	// isReleased is true for the instances of a failed purchase.
+	// isReleased is true for the instances of a failed purchase, and for those that are removed without having a node.
 	isReleased bool
 	// isAwaited is true until the gang for which the instance was bought has started.
 	isAwaited bool
@@ -188,6 +188,7 @@ func (f *fleet) requestsByInstance() map[string]*snapshot.CapacityRequest {
 func (f *fleet) noteOf(g *snapshot.NodeGroup, i *snapshot.Instance, r *snapshot.CapacityRequest) note {
 	n := note{group: g.Name, isTerminating: i.State == snapshot.InstanceTerminating, isReleased: i.State == snapshot.InstanceReleasing}
 	n.keptFor, n.isFixed = f.keptFor[i.Node], f.tariff.FixedNodes(g)[i.Node]
+	n.isReleased = n.isReleased || (i.State == snapshot.InstanceDraining && i.Node == "")
 	if i.Node == "" || n.isReleased {
 		n.buyer.Queue = i.Queue
 	}

@@ -124,7 +124,7 @@ func (a *account) observe(s *snapshot.Snapshot, p *plan.Plan) error {
 	a.hourly = amounts{}
 	for _, g := range a.world.Groups {
 		for _, i := range g.Instances {
-			if !i.Terminating {
+			if !i.Terminating || i.Draining {
 				a.hourly.add(a.payersOf(s, p, g, i), g.PricePerHour)
 			}
 		}
@@ -159,7 +159,7 @@ func (a *account) payersOf(s *snapshot.Snapshot, p *plan.Plan, g *simulate.Group
 		return payers
 	}
 	registered := slices.DeleteFunc(slices.Clone(g.Instances), func(i *simulate.Instance) bool { return i.Terminating || i.Node == "" })
-	stays := i.Reservation != "" || slices.Index(registered, i) < configured.Min || n.RemovalBlocked != ""
+	stays := i.Reservation != "" || slices.Contains(registered[:min(len(registered), configured.Min)], i) || n.RemovalBlocked != ""
 	isOverdue := n.Usable && s.Now.Sub(n.IdleSince) >= configured.ScaleDownAfterIdle+30*time.Second
 	switch isBusy := len(cpus) > 0; {
 	case isAwaited && (use.buyer != "" || !isBusy):
