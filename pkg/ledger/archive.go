@@ -31,11 +31,25 @@ type daySums struct {
 }
 
 type queueSums struct {
-	cost      map[Ancestors]snapshot.Dollars
+	cost      []costBelow
 	allocated [24]ResourceTime
 	// lastAncestors are those of the latest entry that has any, which begins at lastStart.
 	lastAncestors Ancestors
 	lastStart     time.Time
+}
+
+// costBelow is what a queue has spent while it had the same ancestors.
+type costBelow struct {
+	ancestors Ancestors
+	dollars   snapshot.Dollars
+}
+
+func (q *queueSums) addCost(e *entry) {
+	k := slices.IndexFunc(q.cost, func(c costBelow) bool { return c.ancestors == e.Ancestors })
+	if k < 0 {
+		k, q.cost = len(q.cost), append(q.cost, costBelow{ancestors: e.Ancestors})
+	}
+	q.cost[k].dollars += e.Usage.Total().Cost
 }
 
 func sumsOf(d *day) daySums {
@@ -43,10 +57,10 @@ func sumsOf(d *day) daySums {
 	for k := range d.Entries {
 		e := &d.Entries[k]
 		if sums.queues[e.Queue] == nil {
-			sums.queues[e.Queue] = &queueSums{cost: map[Ancestors]snapshot.Dollars{}}
+			sums.queues[e.Queue] = &queueSums{}
 		}
 		q, hour := sums.queues[e.Queue], e.Start.UTC().Hour()
-		q.cost[e.Ancestors] += e.Usage.Total().Cost
+		q.addCost(e)
 		if e.Ancestors != "" && !e.Start.Before(q.lastStart) {
 			q.lastAncestors, q.lastStart = e.Ancestors, e.Start
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"unique"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -34,27 +35,46 @@ type payer struct {
 	runningSince time.Time
 
 	charges, runningPods int
-	rates                [NumCategories]rate
-	reclaimable          rate
-	marks                Marks
-	// held is the part of the rates that pods hold, in thousandths of GPUs.
-	held                int64
-	allocated, capacity snapshot.Resources
+	// flow is the sum of the charges. Flows are large and most of them are equal, so they are interned.
+	flow unique.Handle[flow]
+}
+
+func newPayer(a Account, r *record) *payer {
+	return &payer{account: a, record: r, flow: unique.Make(flow{})}
+}
+
+// add adds a flow to the payer, or subtracts it if the sign is -1.
+func (p *payer) add(sign int64, f flow) {
+	sum := p.flow.Value()
+	for c := range sum.rates {
+		sum.rates[c] = sum.rates[c].add(f.rates[c].times(sign))
+	}
+	sum.reclaimable, sum.marks = sum.reclaimable.add(f.reclaimable.times(sign)), sum.marks.plus(sign, f.marks)
+	sum.allocated, sum.capacity = sum.allocated.Add(f.allocated.Times(sign)), sum.capacity.Add(f.capacity.Times(sign))
+	p.charges, p.flow = p.charges+int(sign), unique.Make(sum)
 }
 
 // charge is a share that is being paid for.
 type charge struct {
-	payer    *payer
-	category Category
-	rate     rate
-	pod      *snapshot.Pod
-	free     rate
-	use      int64
-	marks    Marks
+	payer *payer
+	pod   *snapshot.Pod
+	terms unique.Handle[terms]
 	// isRunning is true for a pod that counts as runtime of its workload.
 	isRunning bool
-	// reclaimable is either zero or equal to rate.
-	reclaimable rate
+}
+
+func (c charge) flow() flow {
+	t := c.terms.Value()
+	f := flow{marks: t.marks}
+	f.rates[Spare] = t.free
+	f.rates[t.category] = f.rates[t.category].add(t.rate)
+	if t.isReclaimable {
+		f.reclaimable = t.rate
+	}
+	if c.pod != nil {
+		f.allocated = c.pod.Request
+	}
+	return f
 }
 
 func openBooks(l *Ledger) *books {
@@ -69,7 +89,7 @@ func openBooks(l *Ledger) *books {
 		if r.Finished {
 			b.finished = append(b.finished, r)
 		} else {
-			b.payers[owner{r.Account(), r.Ref}] = &payer{account: r.Account(), record: r.clone()}
+			b.payers[owner{r.Account(), r.Ref}] = newPayer(r.Account(), r.clone())
 		}
 	}
 	return b
@@ -79,7 +99,7 @@ func openBooks(l *Ledger) *books {
 func (b *books) payerOf(o owner, now time.Time) *payer {
 	p := b.payers[o]
 	if p == nil {
-		p = &payer{account: o.Account}
+		p = newPayer(o.Account, nil)
 		if o.workload.Name != "" {
 			p.record = &record{Workload: Workload{Ref: o.workload, Queue: o.Queue}, WorkingSince: now}
 		}
@@ -92,16 +112,8 @@ func (b *books) payerOf(o owner, now time.Time) *payer {
 // begin starts to charge a share.
 func (b *books) begin(s share, now time.Time) charge {
 	p := b.payerOf(s.owner, now)
-	c := charge{payer: p, category: s.category, rate: s.rate, pod: s.pod, free: s.free, use: s.use, marks: s.marks}
-	if s.isReclaimable {
-		c.reclaimable = c.rate
-	}
-	p.charges++
-	p.rates[c.category], p.reclaimable = p.rates[c.category].add(c.rate), p.reclaimable.add(c.reclaimable)
-	p.rates[Spare], p.marks = p.rates[Spare].add(c.free), p.marks.plus(1, c.marks)
-	if c.pod != nil {
-		p.allocated, p.held = p.allocated.Add(c.pod.Request), p.held+c.rate.MilliGPU
-	}
+	c := charge{payer: p, pod: s.pod, terms: unique.Make(s.terms)}
+	p.add(1, c.flow())
 	if p.record == nil {
 		return c
 	}
@@ -118,12 +130,7 @@ func (b *books) begin(s share, now time.Time) charge {
 func (b *books) stop(c charge, now time.Time) {
 	p := c.payer
 	b.book(p, now)
-	p.charges--
-	p.rates[c.category], p.reclaimable = p.rates[c.category].sub(c.rate), p.reclaimable.sub(c.reclaimable)
-	p.rates[Spare], p.marks = p.rates[Spare].sub(c.free), p.marks.plus(-1, c.marks)
-	if c.pod != nil {
-		p.allocated, p.held = p.allocated.Sub(c.pod.Request), p.held-c.rate.MilliGPU
-	}
+	p.add(-1, c.flow())
 	if c.isRunning {
 		p.runningPods--
 	}
@@ -143,9 +150,7 @@ func (b *books) setTree(t tree, now time.Time) {
 // addCapacity adds a node to the capacity of the cluster, or subtracts it if the sign is -1. The node may be nil.
 func (b *books) addCapacity(n *snapshot.Node, sign int64, now time.Time) {
 	if n != nil {
-		p := b.payerOf(owner{}, now)
-		p.charges += int(sign)
-		p.capacity = p.capacity.Add(n.Allocatable.Times(sign))
+		b.payerOf(owner{}, now).add(sign, flow{capacity: n.Allocatable})
 	}
 }
 
@@ -159,13 +164,14 @@ func (b *books) book(p *payer, until time.Time) {
 	if p.charges == 0 {
 		return
 	}
-	b.post(p, flow{rates: p.rates, reclaimable: p.reclaimable, marks: p.marks, allocated: p.allocated, capacity: p.capacity}, s)
+	f := p.flow.Value()
+	b.post(p, f, s)
 	if r := p.record; r != nil {
-		r.MilliGPUs = max(r.MilliGPUs, p.held)
+		r.MilliGPUs = max(r.MilliGPUs, f.rates[Used].add(f.rates[Idle]).add(f.rates[Lost]).MilliGPU)
 		if p.runningPods > 0 {
 			r.run(span{cmp.Or(p.runningSince, s.from), s.to})
 		}
-		if p.rates[Idle].MilliGPU > 0 {
+		if f.rates[Idle].MilliGPU > 0 {
 			r.WorkingSince = until
 		}
 	}
@@ -284,7 +290,7 @@ func (b *books) records() []*record {
 func (b *books) rates() (total rate, byQueue map[string]snapshot.Dollars) {
 	byQueue = map[string]snapshot.Dollars{}
 	for _, p := range b.payers {
-		for _, r := range p.rates {
+		for _, r := range p.flow.Value().rates {
 			if total = total.add(r); r.Hourly > 0 {
 				byQueue[p.account.Queue] += r.Hourly
 			}

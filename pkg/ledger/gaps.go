@@ -49,9 +49,10 @@ func (a *Accountant) estimate(m *machine, s span, isNew bool) {
 		b.post(nobody, flow{capacity: m.node.Allocatable}, s)
 	}
 	for _, c := range m.charges {
-		paid := c.rate.add(c.free)
-		f, started := estimateOf(c.category, c.rate, m.price), s.from
-		f.rates[Spare], f.marks = f.rates[Spare].add(c.free), m.price.marks(paid)
+		t := c.terms.Value()
+		paid := t.rate.add(t.free)
+		f, started := estimateOf(t.category, t.rate, m.price), s.from
+		f.rates[Spare], f.marks = f.rates[Spare].add(t.free), m.price.marks(paid)
 		if c.pod != nil {
 			f.marks[Unmeasured] = f.rates[Used].MilliGPU
 			f.allocated, started = c.pod.Request, later(s.from, earlier(s.to, wholeSecond(c.pod.Started)))

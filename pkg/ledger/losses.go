@@ -102,7 +102,7 @@ func (a *Accountant) writeOff(p *payer, g *snapshot.Gang, s *snapshot.Snapshot) 
 	})
 	for _, pod := range g.Members {
 		c := a.fleet.chargeOf(pod)
-		if c.payer != p || c.category != Used || savesWork(g, pod) {
+		if c.payer != p || c.terms.Value().category != Used || savesWork(g, pod) {
 			continue
 		}
 		ran := a.now.Sub(later(wholeSecond(pod.Started), p.record.WorkingSince))
@@ -110,11 +110,11 @@ func (a *Accountant) writeOff(p *payer, g *snapshot.Gang, s *snapshot.Snapshot) 
 			ran %= g.CheckpointInterval
 		}
 		ran = min(ran, maxLoss).Truncate(time.Second)
-		var marks Marks
+		t, marks := c.terms.Value(), Marks{}
 		if lostSpotNode {
-			marks[SpotLoss] = int64(c.rate.Hourly+c.free.Hourly) + c.marks[SpotDiscount]
+			marks[SpotLoss] = int64(t.rate.Hourly+t.free.Hourly) + t.marks[SpotDiscount]
 		}
-		a.books.writeOff(p, c.rate, marks, span{a.now.Add(-ran), a.now})
+		a.books.writeOff(p, t.rate, marks, span{a.now.Add(-ran), a.now})
 		longest = max(longest, ran)
 	}
 	return longest

@@ -32,9 +32,10 @@ func (l *Ledger) Month() Month {
 
 	for _, d := range l.recentDays() {
 		for queue, sums := range d.queues {
-			for ancestors, cost := range sums.cost {
+			for _, below := range sums.cost {
+				cost := below.dollars
 				if cost != 0 && !d.start.Before(start) {
-					m.add(queue, l.ancestorsOf(queue, ancestors), cost)
+					m.add(queue, l.ancestorsOf(queue, below.ancestors), cost)
 				}
 				if cost != 0 && !d.start.Before(week) {
 					recent[queue] += cost

@@ -24,22 +24,28 @@ type owner struct {
 // share is the part of a machine that goes to one owner and category. The shares of a machine add up to exactly its GPUs
 // and its price.
 type share struct {
-	owner    owner
-	category Category
-	rate     rate
-	// isReclaimable is true for an idle share that an idle policy could have taken back by now.
-	isReclaimable bool
-	// isEvicted is true if a recent plan has evicted the pod.
-	isEvicted bool
-	marks     Marks
+	terms
+
+	owner owner
 	// pod is nil for the part that no pod holds.
 	pod *snapshot.Pod
-	// free is what the pod pays in addition for GPUs that no pod holds. Its category is Spare.
-	free rate
-	// use is billing.Part.Use.
-	use int64
+	// isEvicted is true if a recent plan has evicted the pod.
+	isEvicted bool
 	// gang is the gang that holds or has bought the share. It may be nil.
 	gang *snapshot.Gang
+}
+
+// terms has the amounts of a share.
+type terms struct {
+	category Category
+	rate     rate
+	// free is what a pod pays in addition for GPUs that no pod holds. Its category is Spare.
+	free rate
+	// use is billing.Part.Use.
+	use   int64
+	marks Marks
+	// isReclaimable is true for an idle share that an idle policy could have taken back by now.
+	isReclaimable bool
 }
 
 // shares divides a machine.
@@ -124,8 +130,8 @@ func useOf(p *snapshot.Pod, g *snapshot.Gang) snapshot.Use {
 
 // unheldShares divides the part of a machine that no pod pays for.
 func (f *fleet) unheldShares(m *machine, rest billing.Rate) (shares []share) {
-	s := f.unheldShare(m, rest.MilliGPU > 0)
-	s.rate = rate(rest)
+	s := share{terms: terms{rate: rate(rest)}, gang: f.snapshot.Gang(f.notes[m.name].gang)}
+	s.owner, s.category = f.unheldShare(m, rest.MilliGPU > 0)
 	if s.category != ScaleDown || len(m.users) == 0 || f.snapshot.ChargesOnlyRequests {
 		return []share{s}
 	}
@@ -134,13 +140,13 @@ func (f *fleet) unheldShares(m *machine, rest billing.Rate) (shares []share) {
 		weights[k] = max(1, u.Use)
 	}
 	for k, part := range rest.Split(weights) {
-		shares = append(shares, share{owner: owner{Account: m.users[k].Account}, category: ScaleDown, rate: rate(part)})
+		shares = append(shares, share{owner: owner{Account: m.users[k].Account}, terms: terms{category: ScaleDown, rate: rate(part)}})
 	}
 	return shares
 }
 
 // unheldShare returns the owner and category of the part of a machine that no pod holds.
-func (f *fleet) unheldShare(m *machine, hasGPUs bool) share {
+func (f *fleet) unheldShare(m *machine, hasGPUs bool) (owner, Category) {
 	g, note := f.groupOf(m), f.notes[m.name]
 	if note.buyer != (owner{}) {
 		m.lastUser = note.buyer.Account
@@ -151,27 +157,27 @@ func (f *fleet) unheldShare(m *machine, hasGPUs bool) share {
 	last := owner{Account: m.lastUser}
 	switch {
 	case note.isReleased:
-		return share{owner: last, category: ScaleDown}
+		return last, ScaleDown
 	case note.isAwaited || m.node == nil:
-		return share{owner: cmp.Or(note.buyer, last), category: Booting, gang: f.snapshot.Gang(note.gang)}
+		return cmp.Or(note.buyer, last), Booting
 	case g == nil && m.mayGo && hasGPUs && len(m.users) > 0: // Karpenter terminates the node.
-		return share{category: ScaleDown}
+		return owner{}, ScaleDown
 	case g == nil || slices.ContainsFunc(m.node.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode }):
-		return share{category: Spare}
+		return owner{}, Spare
 	case note.keptFor != "" && m.node.Usable:
-		return share{owner: owner{Account: Account{Queue: note.keptFor}}, category: Spare}
+		return owner{Account: Account{Queue: note.keptFor}}, Spare
 	case m.node.IdleSince.IsZero(): // An empty node has this time once it has been usable.
-		return share{owner: last, category: Booting}
+		return last, Booting
 	case hasGPUs && !m.mayGo && !f.snapshot.ChargesOnlyRequests:
-		return share{category: Spare}
+		return owner{}, Spare
 	case !m.node.Usable:
-		return share{owner: last, category: ScaleDown}
+		return last, ScaleDown
 	}
 	// A node that outlasts its idle time is kept on purpose: by a minimum, a buffer, a reservation or an annotation.
 	if due := m.node.IdleSince.Add(g.ScaleDownAfterIdle + terminationTime); f.isBefore(m, due) {
-		return share{owner: last, category: ScaleDown}
+		return last, ScaleDown
 	}
-	return share{category: Spare}
+	return owner{}, Spare
 }
 
 // terminationTime is how long it may take until the cloud lists an instance as terminating.

@@ -140,6 +140,8 @@ type rate struct {
 func (r rate) add(o rate) rate { return rate{r.MilliGPU + o.MilliGPU, r.Hourly + o.Hourly} }
 func (r rate) sub(o rate) rate { return rate{r.MilliGPU - o.MilliGPU, r.Hourly - o.Hourly} }
 
+func (r rate) times(n int64) rate { return rate{n * r.MilliGPU, snapshot.Dollars(n) * r.Hourly} }
+
 // over returns the amount for a span within one hour. Both ends are rounded, and not their difference, so that the spans of
 // an hour add up to exactly the hourly price, however the hour is divided.
 func (r rate) over(s span) Amount {

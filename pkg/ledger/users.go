@@ -22,7 +22,8 @@ func (m *machine) countUse(now time.Time) {
 	seconds := span{m.countedUntil, now}.seconds()
 	m.countedUntil = now
 	for _, c := range m.charges {
-		if c.use == 0 || seconds <= 0 {
+		use := c.terms.Value().use
+		if use == 0 || seconds <= 0 {
 			continue
 		}
 		k := slices.IndexFunc(m.users, func(u user) bool { return u.Account == c.payer.account })
@@ -31,7 +32,7 @@ func (m *machine) countUse(now time.Time) {
 			k = min(len(m.users), maxUsers-1)
 			m.users = append(m.users[:k], user{Account: c.payer.account})
 		}
-		m.users[k].Use += c.use * seconds
+		m.users[k].Use += use * seconds
 	}
 }
 
