@@ -32,8 +32,7 @@ func (d *decision) checkPriorities(g *gang) {
 		other := a.pod.role.gang
 		return other.queue == g.queue && other.priority < g.priority && !d.mayHaveClaim(other)
 	})
-	othersWait := slices.ContainsFunc(d.gangs, func(o *gang) bool { return o != g && d.isHolding(o) && len(d.unbound(o)) > 0 })
-	if len(overtaking) == 0 || othersWait || len(d.leaving) > 0 || !d.lacksCapacity(g) {
+	if len(overtaking) == 0 || d.othersWait(g) || len(d.leaving) > 0 || !d.lacksCapacity(g) {
 		return
 	}
 	q := question{pods: g.missing(), staying: slices.Concat(d.running, d.terminatingPods, placement(without(d.bound, overtaking)).asRunning())}

@@ -45,6 +45,13 @@ func (d *decision) unbound(g *gang) []*pod {
 	return only(g.wanted(), func(p *pod) bool { return d.nodeOf(p) == nil })
 }
 
+// othersWait reports whether the plan may hold capacity for the waiting pods of any other than the given gangs.
+func (d *decision) othersWait(gangs ...*gang) bool {
+	return slices.ContainsFunc(without(d.gangs, gangs), func(g *gang) bool {
+		return (d.isHolding(g) || d.wasMoved(g)) && len(d.unbound(g)) > 0
+	})
+}
+
 func totalPrice(nodes []*simulate.Group) (price int64) {
 	for _, g := range nodes {
 		price += priceOf(g)
@@ -61,7 +68,10 @@ func (d *decision) checkPrice(g *gang) {
 		return
 	}
 	price, property := totalPrice(bought.nodes), FairPrice
-	if slices.ContainsFunc(bought.gangs, func(other *gang) bool { return other != g && !areEqualPods(g, other) }) {
+	// Between two turns, another gang may take the room that was left on a new node.
+	takesSeveralTurns := len(bought.gangs) > 1 || len(d.unbound(g)) > max(1, len(g.missing()))
+	areUnequal := slices.ContainsFunc(bought.gangs, func(other *gang) bool { return other != g && !areEqualPods(g, other) })
+	if areUnequal || (takesSeveralTurns && d.othersWait(bought.gangs...)) {
 		property = WasteAcrossGangs
 	}
 	isCheaper := func(nodes []*simulate.Group) bool { return totalPrice(nodes)*100 < price*(100-tolerablePercent) }
@@ -102,9 +112,7 @@ func (d *decision) otherPurchase(bought purchase, isBetter func([]*simulate.Grou
 		}
 		q.pods = append(q.pods, d.unbound(g)...)
 	}
-	othersWait := slices.ContainsFunc(without(d.gangs, bought.gangs), func(g *gang) bool {
-		return (d.isHolding(g) || d.wasMoved(g)) && len(d.unbound(g)) > 0
-	})
+	othersWait := d.othersWait(bought.gangs...)
 	q.allows = func(p *pod, n *node) bool {
 		return !othersWait && len(d.leaving) == 0 && !n.booting && d.isAsGoodAsNew(n, p) && !d.hasRefusedBind(n)
 	}

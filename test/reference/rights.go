@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
@@ -61,7 +62,8 @@ func (d *decision) checkReclaimsInSomeOrder(reclaims []eviction) {
 			return d.mayBeReclaim(e, gone)
 		})
 		if last < 0 {
-			d.violated(Permitted, "work of another queue is evicted without a right", "%s", reclaims)
+			shares := linesOf(d.plan.Queues, func(q plan.QueueStatus) string { return q.Name + ": " + q.FairShare.String() })
+			d.violated(Permitted, "work of another queue is evicted without a right", "%s, with the fair shares %q", reclaims, shares)
 			return
 		}
 		reclaims = slices.Delete(reclaims, last, last+1)

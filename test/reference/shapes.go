@@ -207,10 +207,18 @@ func (c *cluster) readRayCluster(owner store.Object, rc *rayv1.RayCluster) *gang
 			minimum = desired
 		}
 		minimum = number(overridden[w.GroupName], minimum)
-		r := c.addRole(g, rc, w.GroupName, w.Template, minimum*hosts, desired*hosts)
+		r := c.addRole(g, rc, w.GroupName, withInitContainer(w.Template), minimum*hosts, desired*hosts)
 		r.unit, r.maximum = hosts, int(ptr.Deref(w.MaxReplicas, 0))*hosts
 	}
 	return g
+}
+
+// withInitContainer adds the container with which KubeRay lets a worker wait for its head.
+func withInitContainer(t corev1.PodTemplateSpec) corev1.PodTemplateSpec {
+	requests := corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("200m"), corev1.ResourceMemory: resource.MustParse("256Mi")}
+	wait := corev1.Container{Name: "wait-gcs-ready", Resources: corev1.ResourceRequirements{Requests: requests}}
+	t.Spec.InitContainers = append(slices.Clone(t.Spec.InitContainers), wait)
+	return t
 }
 
 // byGroup reads an annotation of the form "a=1,b=2".

@@ -17,7 +17,7 @@ type theme struct {
 var (
 	anything   = theme{drawBase: (*Cluster).drawAnything}
 	contention = theme{(*Cluster).drawContention, map[Feature]float64{
-		"disruption-budget": 0.4, "minimum-runtime": 0.3, "non-preemptible": 0.3, "elastic-group": 0.3, "queue-hierarchy": 0.2,
+		"disruption-budget": 0.8, "minimum-runtime": 0.3, "non-preemptible": 0.3, "elastic-group": 0.3, "queue-hierarchy": 0.2,
 	}}
 	scarceCPUsOrMemory = theme{(*Cluster).drawScarcity, map[Feature]float64{
 		"cpu-quota": 0.4, "memory-quota": 0.3, "several-elastic-groups": 0.3, "finished-job": 0.3,
