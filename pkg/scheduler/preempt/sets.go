@@ -154,9 +154,10 @@ func (s *search) firstSufficient(node string, allowed func(*Victim) bool, enough
 	return s.firstSufficient(node, func(v *Victim) bool { return !v.isSame(inTheWay) && allowed(v) }, enough)
 }
 
-// addUntilEnough makes one attempt for firstSufficient. inTheWay is a victim that may have used up the right to a larger one.
+// addUntilEnough makes one attempt for firstSufficient. If it fails, another attempt may succeed without the victim inTheWay.
 func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough func([]*Victim) bool) (set victimSet, inTheWay *Victim) {
-	defer s.Journal.Rollback(s.Journal.Checkpoint())
+	checkpoint := s.Journal.Checkpoint()
+	defer s.Journal.Rollback(checkpoint)
 	set = victimSet{node: node, cost: noCost}
 	var chosen []*Victim
 	for _, v := range s.cheapestFirst(s.byNode().of[node]) {
@@ -179,6 +180,15 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 		}
 		chosen = with
 		s.charge(v) // Without this victim, its queue may be within its quota.
+	}
+	if len(set.victims) <= len(chosen) { // The right to a victim may have come from one that stays after all.
+		s.Journal.Rollback(checkpoint)
+		for _, v := range set.victims {
+			if !allowed(v) {
+				return victimSet{node: node}, v
+			}
+			s.charge(v)
+		}
 	}
 	for _, v := range set.victims {
 		set.cost.add(s.costOf(v))
