@@ -35,23 +35,12 @@ func (fi *finder) evictForRoom(item *queue.Item, limit *scaling.ExceededLimit) f
 	if victims = fi.neededForRoom(item, victims); len(victims) == 0 || fi.evictsTooMany(before) {
 		return facts.Result{}
 	}
-	return fi.useVacated(item, victims)
-}
-
-// useVacated holds the nodes that some victims leave empty. If these nodes suit the item after all, this is an eviction like any other.
-func (fi *finder) useVacated(item *queue.Item, victims []*preempt.Victim) facts.Result {
-	var placed *queue.Item
-	var err error
+	// If the emptied nodes suit the item after all, this is no exchange. The ordinary search then chooses among the victims of all nodes.
 	if fi.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
-		placed = item
-		victims, err = fi.preemption.Needed(preemptorOf(item, placement.Search{UpTo: placement.Terminating}), victims)
-	} else {
-		fi.holdRoom(item)
+		return facts.Result{}
 	}
-	if err != nil {
-		return failure(err)
-	}
-	fi.recordEvictions(item.Gang, placed, victims, false)
+	fi.holdRoom(item)
+	fi.recordEvictions(g, nil, victims, false)
 	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 }
 
