@@ -41,8 +41,9 @@ func (fl *fleet) consolidate() {
 			continue
 		}
 		checkpoint, changes := fl.journal.Checkpoint(), len(fl.nodes.Changes)
-		if !fl.fitElsewhere(n, victims) || !fl.isExpensive(n) && !fl.savesMoney(n, victims, fl.market.HourlyCostSince(changes)) ||
-			!fl.staysWarmWithout(n) || !fl.preemption.Move(victims) {
+		fits := fl.fitElsewhere(n, victims)
+		isWorthIt := fits && (fl.isExpensive(n) || fl.savesMoney(n, victims, fl.market.HourlyCostSince(changes)))
+		if !isWorthIt || !fl.staysWarmWithout(n) || !fl.preemption.Move(victims) {
 			fl.journal.Rollback(checkpoint)
 			continue
 		}
@@ -69,18 +70,15 @@ func (fl *fleet) isCheapToMove(p *snapshot.Pod) bool {
 // savesMoney reports whether emptying a node saves more money than its victims lose. others is the hourly price of the nodes that the
 // victims would move to and that could otherwise be terminated.
 func (fl *fleet) savesMoney(n *snapshot.Node, victims []*preempt.Victim, others snapshot.Dollars) bool {
-	price := fl.snapshot.NodeGroup(n.Group).Price
+	group := fl.snapshot.NodeGroup(n.Group)
+	onNode := rates{node: n.Allocatable, hourly: inDollars(group.Price)}
 	var remaining time.Duration
 	var lost float64
 	for _, v := range victims {
 		remaining = max(remaining, gang.Remaining(v.Gang.Gang, v.Pods[0], fl.now))
-		share := 1.0
-		if n.Allocatable.MilliGPU > 0 {
-			share = float64(v.Request.MilliGPU) / float64(n.Allocatable.MilliGPU)
-		}
-		lost += (scaling.WaitWeight + 1) * share * float64(price) * fl.preemption.TimeLost(v).Hours()
+		lost += onNode.ofLoss(v.Request, fl.preemption.TimeLost(v))
 	}
-	return float64(price-others)*(remaining-fl.snapshot.NodeGroup(n.Group).ScaleDownAfterIdle).Hours() > lost && price > others
+	return group.Price > others && inDollars(group.Price-others)*(remaining-group.ScaleDownAfterIdle).Hours() > lost
 }
 
 // calm reports whether no gang could use free capacity, and no eviction, purchase, relocation or reservation is in progress.

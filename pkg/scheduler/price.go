@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
 // pricer compares ways in dollars.
@@ -42,6 +43,8 @@ type rates struct {
 	hourly float64
 	// boot is how long new nodes take to become usable.
 	boot time.Duration
+	// isSoldOut is true if the item could not buy all of its nodes. Its victims are unlikely to get any then.
+	isSoldOut bool
 	// nodes is the term price.nodes of the first way.
 	nodes float64
 }
@@ -79,23 +82,30 @@ func (pc *pricer) priceOf(c *comparison, w way, found *facts.Result) price {
 		for _, pod := range v.Pods {
 			grace = max(grace, pod.TerminationGracePeriod())
 		}
-		if v.IsUnused() {
-			continue
-		}
-		p.victims += c.rates.ofLoss(v.Request, pc.preemption.TimeLost(v))
-		if found.Relocated || pc.mayBuyBack(v.Gang.Queue) {
-			p.victims += c.rates.ofLoss(v.Request, c.rates.boot)
-			continue
-		}
-		// The victim waits, as its limits intend, so no node is billed for it. It may take the place of other work, however.
-		overlap := min(item.Gang.RuntimeOrGuess(), gang.Remaining(v.Gang.Gang, v.Pods[0], pc.now))
-		p.nodes = max(0, p.nodes-c.rates.of(v.Request, overlap))
-		for _, next := range pc.preemption.Displaced(v) {
-			p.victims += c.rates.ofLoss(next.Request, pc.preemption.TimeLost(next))
+		if !v.IsUnused() {
+			pc.addVictim(&p, c, v, found.Relocated)
 		}
 	}
 	p.waiting += scaling.WaitWeight * c.rates.of(item.Request, grace)
 	return p
+}
+
+// addVictim adds the work that a victim loses to a price, together with what the victim does next.
+func (pc *pricer) addVictim(p *price, c *comparison, v *preempt.Victim, isMoved bool) {
+	p.victims += c.rates.ofLoss(v.Request, pc.preemption.TimeLost(v))
+	mayBuy := pc.mayBuyBack(v.Gang.Queue)
+	if isMoved || mayBuy {
+		p.victims += c.rates.ofLoss(v.Request, c.rates.boot)
+	} else { // The victim waits, as its limits intend, so no node is billed for it.
+		overlap := min(c.item.Gang.RuntimeOrGuess(), gang.Remaining(v.Gang.Gang, v.Pods[0], pc.now))
+		p.nodes = max(0, p.nodes-c.rates.of(v.Request, overlap))
+	}
+	getsNodes := mayBuy && !c.rates.isSoldOut
+	if !isMoved && !getsNodes {
+		for _, next := range pc.preemption.Displaced(v) {
+			p.victims += c.rates.ofLoss(next.Request, pc.preemption.TimeLost(next))
+		}
+	}
 }
 
 // costOfNodes returns the price of the time for which an attempt keeps nodes running. If the runtime of the item is unknown, only the
@@ -123,7 +133,7 @@ func (pc *pricer) mayBuyBack(name string) bool {
 
 // ratesOf returns the rates for the best attempt of a comparison, whose changes are in the model.
 func (pc *pricer) ratesOf(c *comparison, refusal *facts.Result) *rates {
-	r := &rates{boot: max(0, c.best.ETA.Sub(pc.now)), nodes: pc.costOfNodes(c, &c.best)}
+	r := &rates{boot: max(0, c.best.ETA.Sub(pc.now)), nodes: pc.costOfNodes(c, &c.best), isSoldOut: refusal.Unavailable != nil}
 	node := cmp.Or(pc.largestNode(c.best.Placed, placement.Booting), pc.largestNode(c.best.Placed, placement.Free))
 	var group *snapshot.NodeGroup
 	if lacksRoom(refusal) && c.best.Reason != plan.WaitingForNodes {
