@@ -163,31 +163,3 @@ func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 	}
 	return plan.NoMatchingNodeGroup
 }
-
-// completePurchase is for a minimum whose booting nodes are no longer enough, for example because it has grown. It places the pods that
-// fit, and buys nodes for the others unless the way is partial.
-func (fi *finder) completePurchase(item *queue.Item, w way) facts.Result {
-	rest := *item
-	rest.Pods = slices.Clone(item.Pods)
-	for _, search := range []placement.Search{{Pinned: fi.promises.promised, AnyDomain: true}, {}} {
-		search.UpTo, search.Gang = placement.Booting, item.Gang
-		rest.Pods = slices.DeleteFunc(rest.Pods, func(p *snapshot.Pod) (ok bool) {
-			if search.Pinned == nil || search.Pinned[p] != nil {
-				ok, _ = fi.nodes.Place([]*snapshot.Pod{p}, search)
-			}
-			return ok
-		})
-	}
-	if w.partial || len(rest.Pods) == 0 {
-		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
-	}
-	buy := fi.buy
-	if w.evicts {
-		buy = fi.evict
-	}
-	found := buy(&rest, w)
-	if found.Purchase == nil {
-		return facts.Result{}
-	}
-	return found
-}

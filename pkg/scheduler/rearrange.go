@@ -22,6 +22,8 @@ type promise struct {
 	upTo placement.Availability
 	// accept limits the nodes that the pods may be moved to, unless it is nil.
 	accept func(*placement.Node) bool
+	// isRenewed is true if the gang has had no turn, and only keeps its place.
+	isRenewed bool
 	// awaitsOthersVictims is true if the pods may count on capacity that this decision vacates for another gang.
 	awaitsOthersVictims bool
 }
@@ -61,7 +63,8 @@ func awaitsTermination(r *facts.Result) bool {
 // gang to a domain.
 func (pr *promises) renew(g *gang.Info, placed []*snapshot.Pod) {
 	if len(placed) > 0 && (!g.RequiresDomain() || len(g.Running) == 0) {
-		pr.setMade(append(pr.made, promise{item: &queue.Item{Gang: g}, pods: placed, upTo: placement.Terminating}))
+		pr.outcome(g) // Only a gang with an outcome gets a promise in the plan.
+		pr.setMade(append(pr.made, promise{item: &queue.Item{Gang: g}, pods: placed, upTo: placement.Terminating, isRenewed: true}))
 	}
 }
 

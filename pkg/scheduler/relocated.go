@@ -28,7 +28,11 @@ func (pr *promises) keepForReplacements(r *snapshot.Relocation) {
 		pods[k] = new(*p)
 		pods[k].Node, pods[k].Terminating = "", false
 	}
-	unplaced, _ := pr.putBack(pods, pr.resolve(r.Destinations))
+	places := pr.resolve(r.Destinations)
+	if g != nil { // A later decision may have given the pods other places.
+		places = pr.placesOf(g)
+	}
+	unplaced, _ := pr.putBack(pods, places)
 	for _, p := range unplaced {
 		pr.keep(p, placement.Search{Accept: func(n *placement.Node) bool { return n.Availability == placement.Free && !leaves(r, n) }})
 	}

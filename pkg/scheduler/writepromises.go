@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -13,11 +14,20 @@ import (
 
 // writePromises records the node of each pod that has one and is not bound.
 func (wr *writer) writePromises(tried []*facts.Outcome) {
-	for _, o := range tried {
-		if !o.Result.Holds && o.Units == 0 {
-			continue
+	renewed := map[*gang.Info][]snapshot.Place{}
+	for _, promise := range wr.promises.made {
+		if g := promise.item.Gang; promise.isRenewed {
+			for _, p := range promise.pods {
+				renewed[g] = append(renewed[g], snapshot.Place{Subgroup: p.Group, Node: wr.nodes.NodeOf(p).Ref()})
+			}
 		}
-		if promise := (snapshot.Promise{Gang: o.ID, Places: wr.unboundPlaces(o), KeepsTurn: wr.keepsTurn(o)}); len(promise.Places) > 0 {
+	}
+	for _, o := range tried {
+		promise := snapshot.Promise{Gang: o.ID, Places: renewed[o.Info]}
+		if o.Result.Holds || o.Units > 0 {
+			promise.Places, promise.KeepsTurn = append(wr.unboundPlaces(o), promise.Places...), wr.keepsTurn(o)
+		}
+		if len(promise.Places) > 0 {
 			wr.plan.Promises = append(wr.plan.Promises, promise)
 		}
 	}
@@ -83,9 +93,8 @@ func (wr *writer) isOnSpareNode(c snapshot.PlannedChange) bool {
 // nominate tells other schedulers and autoscalers where the pods will run that wait for others to terminate.
 func (wr *writer) nominate() {
 	for _, promise := range wr.promises.made {
-		hadTurn := len(promise.item.Pods) > 0
 		for _, p := range promise.pods {
-			if promise.upTo != placement.Terminating || !hadTurn || !p.Exists() {
+			if promise.upTo != placement.Terminating || promise.isRenewed || !p.Exists() {
 				continue
 			}
 			if wr.plan.Nominations == nil {
