@@ -49,9 +49,12 @@ func (m *Model) asksPolicy(n *Node) bool {
 	return m.Vacancies != nil && isInGroup && n.IsVacant()
 }
 
+// AllowsArrival reports whether the VacancyPolicy allows an arrival, or has no say about it.
+func (m *Model) AllowsArrival(a Arrival) bool { return !m.asksPolicy(a.Node) || m.Vacancies.Allows(a) }
+
 // isWithheld reports whether the VacancyPolicy keeps a pod off a node.
 func (m *Model) isWithheld(p *snapshot.Pod, n *Node, s *Search) bool {
-	if s.Gang == nil || !m.asksPolicy(n) || m.Vacancies.Allows(Arrival{p, n, s.Gang, s.pods}) {
+	if s.Gang == nil || m.AllowsArrival(Arrival{p, n, s.Gang, s.pods}) {
 		return false
 	}
 	m.hasWithheld = true

@@ -135,7 +135,7 @@ func (t *Takeovers) isExempt(a placement.Arrival) bool {
 	if request := t.requestOf(a.Node.Node); request != nil && request.Owner() == a.Gang.ID {
 		return true
 	}
-	return isOfMinimum(a) && (t.isUnderWay(a.Gang) || t.replacesOwnWork(a))
+	return isOfMinimum(a) && (t.isUnderWay(a) || t.replacesOwnWork(a))
 }
 
 // isOfMinimum reports whether the pod belongs to its gang's minimum. A search places either such pods or elastic ones.
@@ -161,9 +161,17 @@ func (t *Takeovers) isWithinQuota(a placement.Arrival) bool {
 }
 
 // isUnderWay reports whether work would be lost for nothing if a gang did not get its minimum: some of its pods run, others were evicted
-// for it, or capmgr is moving it.
-func (t *Takeovers) isUnderWay(g *gang.Info) bool {
-	isMoved := func(r *snapshot.Relocation) bool { return r.Owner == g.UID || r.Owner == g.RootOwner.UID }
+// for it, or capmgr is moving it. Any waiting replica of an owner could pass for the one that is moved, so replicas get only the planned
+// destinations.
+func (t *Takeovers) isUnderWay(a placement.Arrival) bool {
+	g := a.Gang
+	isHere := func(at snapshot.Place) bool { return at.Node == a.Node.Ref() }
+	isMoved := func(r *snapshot.Relocation) bool {
+		if g.Kind == "Pod" {
+			return r.Owner == g.ReplacedBy() && slices.ContainsFunc(r.Destinations, isHere)
+		}
+		return r.Owner == g.UID || r.Owner == g.RootOwner.UID
+	}
 	return len(g.Running) > 0 || !g.VictimsEvictedAt.IsZero() || slices.ContainsFunc(t.Snapshot.Relocations, isMoved)
 }
 

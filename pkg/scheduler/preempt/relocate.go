@@ -71,13 +71,24 @@ func (s *search) placeVictims() (ok bool, err error) {
 		}
 		ok, err := s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: (*placement.Node).RunsAnyway})
 		if !ok && err == nil {
-			ok, err = s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating})
+			ok, err = s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: s.destinationsOf(v)})
 		}
 		if !ok {
 			return false, err
 		}
 	}
 	return true, nil
+}
+
+// destinationsOf selects the nodes that a victim may move to. A move to a vacant node keeps one more node running, so the scaling limits
+// must allow that node for the preemptor or for the victim. A queue could otherwise grow without limit by moving its own work aside.
+func (s *search) destinationsOf(v *Victim) func(*placement.Node) bool {
+	replacement := *v.Pods[0]
+	replacement.Node = ""
+	return func(n *placement.Node) bool {
+		return s.Nodes.AllowsArrival(placement.Arrival{Pod: s.Pods[0], Node: n, Gang: s.Gang, Together: s.Pods}) ||
+			s.Nodes.AllowsArrival(placement.Arrival{Pod: &replacement, Node: n, Gang: v.Gang, Together: v.Pods})
+	}
 }
 
 // PlaceAgain places the pods of a victim as their replacements will be placed. It changes nothing if they do not fit.
