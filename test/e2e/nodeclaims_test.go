@@ -98,7 +98,7 @@ func newKarpenterEnv(t *testing.T) karpenterEnv {
 	return k
 }
 
-// fallsBack gets three of four nodes of the cheaper instance type. They are returned, and the gang runs on the other type.
+// fallsBack gets three of four nodes of the cheaper instance type. They are kept, and the fourth is of the other type.
 func (k karpenterEnv) fallsBack(t *testing.T) {
 	requireKubernetes(t, 36, "MutatingAdmissionPolicies")
 	const pool = "fallback"
@@ -108,10 +108,12 @@ func (k karpenterEnv) fallsBack(t *testing.T) {
 		t.Errorf("the request does not quote Karpenter's event: %s", refused.Message)
 	}
 	k.waitForReady(t, pool, pool, time.Minute)
+	nodes := map[string]int{}
 	for _, c := range k.waitForClaims(t, pool, 4) {
-		if got := c.GetLabels()[corev1.LabelInstanceTypeStable]; got != "g5.xlarge" {
-			t.Errorf("%s has the instance type %s", c.GetName(), got)
-		}
+		nodes[c.GetLabels()[corev1.LabelInstanceTypeStable]]++
+	}
+	if nodes["g6.xlarge"] != 3 || nodes["g5.xlarge"] != 1 {
+		t.Errorf("the instance types are %v", nodes)
 	}
 	if all := k.checkRequests(t, pool, 2); len(all) == 2 {
 		t.Logf("the second request followed the first after %s", all[1].CreationTimestamp.Sub(all[0].CreationTimestamp.Time))
