@@ -89,7 +89,7 @@ func openBooks(l *Ledger) *books {
 		if r.Finished {
 			b.finished = append(b.finished, r)
 		} else {
-			b.payers[owner{r.Account(), r.Ref}] = newPayer(r.Account(), r.clone())
+			b.payers[owner{r.Account(), r.Ref}] = newPayer(r.Account(), new(*r))
 		}
 	}
 	return b
@@ -277,11 +277,8 @@ func (b *books) records() []*record {
 		}
 	}
 	records = costliest(records, maxWorkloads)
-	copies, booked := make([]record, len(records)), make([]dated, 0, len(records)) // Two large allocations are cheaper than thousands.
 	for k, r := range records {
-		first := len(booked)
-		copies[k], booked = *r, append(booked, r.Booked...)
-		copies[k].Booked, records[k] = slices.Clip(booked[first:]), &copies[k]
+		records[k] = new(*r)
 	}
 	return records
 }

@@ -85,10 +85,10 @@ func (a *Accountant) restart(p *payer, gangs []*snapshot.Gang, s *snapshot.Snaps
 			}
 		}
 	}
-	if !r.isStopped {
+	if r.stoppedAt == 0 {
 		r.Restarts++
 	}
-	r.isStopped, r.stoppedAt = true, a.now
+	r.stoppedAt = a.now.Unix()
 	if stillRunning <= 0 { // Otherwise, other gangs of the workload keep their work.
 		r.Runtime, r.WorkingSince = max(0, r.Runtime-longest), a.now
 	}

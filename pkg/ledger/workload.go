@@ -68,9 +68,9 @@ type record struct {
 	// WorkingSince limits how much work an eviction can destroy. It moves on while the workload is idle.
 	WorkingSince time.Time `json:"workingSince,omitzero"`
 
-	// isStopped is true from a restart until the workload gets another pod. Pods that it loses in between belong to the same restart.
-	isStopped bool
-	stoppedAt time.Time
+	// stoppedAt is the Unix time of the last restart, until the workload gets another pod. Pods that it loses in between belong to the
+	// same restart.
+	stoppedAt int64
 }
 
 // dated is the usage of one date, while the workload's queue had the same ancestors.
@@ -81,6 +81,7 @@ type dated struct {
 }
 
 func (r *record) add(e entry) {
+	r.Booked = slices.Clone(r.Booked) // Copies of the record share the list.
 	date := e.Start.Truncate(Day)
 	k := slices.IndexFunc(r.Booked, func(d dated) bool { return d.Date.Equal(date) && d.Ancestors == e.Ancestors })
 	if k < 0 {
@@ -104,15 +105,11 @@ func (r *record) describe(s share) {
 		r.Submitted = wholeSecond(earlier(cmp.Or(r.Submitted, created), created))
 	}
 	if s.pod != nil {
-		r.isStopped = r.isStopped && s.pod.Started.Before(r.stoppedAt)
+		if s.pod.Started.Unix() >= r.stoppedAt {
+			r.stoppedAt = 0
+		}
 		r.MilliGPUsPerPod = max(r.MilliGPUsPerPod, s.rate.MilliGPU)
 	}
-}
-
-func (r *record) clone() *record {
-	c := *r
-	c.Booked = slices.Clone(r.Booked)
-	return &c
 }
 
 // costliest returns a new list with the records that have cost most, in this order.
