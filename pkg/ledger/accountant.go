@@ -80,11 +80,14 @@ func (a *Accountant) divide(s *snapshot.Snapshot) {
 	if !slices.EqualFunc(f.snapshot.Queues, s.Queues, chargeAlike) {
 		a.books.setTree(a.books.tree.with(s), a.now)
 	}
-	for name := range f.update(s) {
-		m := f.machines[name]
-		if m == nil {
-			m = &machine{name: name, users: slices.Clone(a.lastUsers[name])}
+	changed := map[string]*machine{}
+	for name := range f.update(s) { // New machines are made first, while the instances that they were before are still known.
+		changed[name] = f.machines[name]
+		if changed[name] == nil {
+			changed[name] = a.newMachine(name)
 		}
+	}
+	for name, m := range changed {
 		m.countUse(a.now)
 		a.books.addCapacity(m.node, -1, a.now)
 		for _, c := range m.charges {
@@ -102,6 +105,20 @@ func (a *Accountant) divide(s *snapshot.Snapshot) {
 			m.charges[k] = a.books.begin(share, a.now)
 		}
 	}
+}
+
+// newMachine returns a machine with the users that the previous leader knew, and with the buyer that it had before its node registered.
+func (a *Accountant) newMachine(name string) *machine {
+	m, asInstance := &machine{name: name}, name
+	if n := a.fleet.snapshot.Node(name); n != nil {
+		m.users, asInstance = slices.Clone(a.lastUsers[name]), machineName(&snapshot.Instance{ID: n.InstanceID})
+	}
+	if before := a.fleet.machines[asInstance]; before != nil {
+		m.lastUser = before.lastUser
+	} else if stored := a.lastUsers[asInstance]; len(stored) > 0 {
+		m.lastUser = stored[0].Account
+	}
+	return m
 }
 
 // Advance counts the time until t, in which nothing has changed. It does nothing before the first snapshot.

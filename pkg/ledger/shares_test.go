@@ -159,6 +159,10 @@ func TestBuyerPaysForANodeThatNobodyUses(t *testing.T) {
 	c.launch("n")
 	c.group.Instance("n").Queue = "a"
 	c.pass(15 * time.Minute)
+	c.save()
+	c.open()
+	c.group.Instance("n").Queue = "" // The request was deleted with its workload.
+	c.pass(0)
 	c.addNode("n")
 	c.pass(time.Hour)
 	expect(t, c.Ledger(), map[string]hours{"a": {Booting: 1, ScaleDown: 4}})

@@ -42,7 +42,7 @@ func (f *fleet) users(now time.Time) map[string][]user {
 	for name, m := range f.machines {
 		m.countUse(now)
 		switch {
-		case !m.mayGo:
+		case m.node != nil && !m.mayGo:
 		case len(m.users) > 0:
 			users[name] = slices.Clone(m.users)
 		case m.lastUser != Account{}:

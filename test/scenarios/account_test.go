@@ -111,8 +111,9 @@ type instanceUse struct {
 }
 
 func (a *account) advance() {
-	hours := a.world.Now.Sub(a.at).Hours()
-	a.at = a.world.Now
+	now := a.world.Now.Truncate(time.Second) // The cloud bills whole seconds.
+	hours := now.Sub(a.at).Hours()
+	a.at = now
 	a.spent.add(a.hourly, hours)
 	for _, use := range a.instances {
 		use.past.add(use.now, hours)
