@@ -92,6 +92,7 @@ func TestExplainKeptAndUnfitNodes(t *testing.T) {
 	s, g := newNodeGroup()
 	s.Nodes[0].Pods, g.Min = nil, 0
 	s.PurchaseLimits = map[string]snapshot.PurchaseLimits{"serving": {MinGPUs: 1}, "other": {MinGPUs: 1, NodeGroups: []string{"g6"}}}
+	s.Queues = []*snapshot.Queue{{Name: "other"}, {Name: "serving"}}
 	gang := &snapshot.Gang{PodSetHash: "abc"}
 	gang.Kind, gang.Namespace, gang.Name = "Job", "ml", "big"
 	s.Gangs = []*snapshot.Gang{gang}
