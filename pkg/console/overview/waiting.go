@@ -169,7 +169,7 @@ func (f *finder) exceedsLimit(w waiter) {
 			Class:  KeepsWaiting,
 			Cause:  message.Format("%s the limit of %s", who, message.Queue(limit.Queue)),
 			Effect: message.Plain("The limit is " + snapshot.FormatGPUs(limit.Allowed)),
-			remedy: f.raiseLimits("Request less, or raise the limit", all),
+			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
 		}
 	})
 }
