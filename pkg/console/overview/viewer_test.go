@@ -136,7 +136,7 @@ func TestCustomKindsAndDeletedObjectsAreHidden(t *testing.T) {
 	past.Queue = "secret-queue"
 	pods := []plan.PodRef{{UID: "1"}}
 	in.Plan.Steps = []plan.Step{
-		plan.Evict{Gang: own.Ref(), Pods: pods, Reason: explain.ForPreemptor(&gang.Info{Gang: &past}, false)},
+		plan.Evict{Gang: own.Ref(), Pods: pods, Reason: explain.ForPreemptor(&gang.Info{Gang: &past}, "")},
 		plan.Suspend{Object: own.Ref(), Reason: message.Format("because of %s", message.Queue(past.Queue))},
 		plan.Evict{Gang: secret.Ref(), Pods: pods, Beneficiary: own.Ref()},
 		plan.TerminateNode{Node: "secret-node", Reason: message.Plain("idle")},
