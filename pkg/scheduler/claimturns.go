@@ -118,7 +118,9 @@ func (tu *turns) satisfyItem(c claim, item *queue.Item) bool {
 	var result facts.Result
 	if tu.rules.isPermitted(item) {
 		o.AwaitsRestart = tu.hasBoughtForRestart(g) && !tu.finder.fits(item, placement.Booting)
-		result = tu.chooser.take(item, tu.rules.scopeOf(c, item))
+		// A gang that was moved waits for its destinations. What is free before then may be the very node that it was to leave.
+		covers, waits := tu.rules.scopeOf(c, item), c == relocated && tu.promises.isStillOccupied(item)
+		result = tu.chooser.take(item, func(w way) bool { return covers(w) && (!waits || !onlyFree(w)) })
 	}
 	if result.Holds {
 		tu.record(item, result)

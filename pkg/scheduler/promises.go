@@ -164,6 +164,11 @@ func (pr *promises) hasPromise(item *queue.Item) bool {
 	return !slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.promised[p] == nil })
 }
 
+// isStillOccupied reports whether terminating pods use a place that is kept for an item.
+func (pr *promises) isStillOccupied(item *queue.Item) bool {
+	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.kept[p] && pr.promised[p].Free() != pr.promised[p].FreeSoon() })
+}
+
 // waitingBeside returns the pods that are kept on an item's promised nodes, where some pods still have to terminate.
 func (pr *promises) waitingBeside(item *queue.Item) (pods []*snapshot.Pod) {
 	draining := map[*placement.Node]bool{}
