@@ -21,7 +21,7 @@ const (
 	// nodesPerJob is the number of further nodes that double the decisions for a job. Beyond maxBoots, they boot in the same seconds.
 	nodesPerJob, maxBoots = 8, 100
 	// runtimesFactor is the price of declared runtimes, which cause forecasts and make the waiting jobs differ.
-	runtimesFactor = 4
+	runtimesFactor = 5
 )
 
 // checkSize returns an error if a replay would take too much time or memory.

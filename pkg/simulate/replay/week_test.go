@@ -13,6 +13,10 @@ import (
 
 var traceFile = flag.String("simulate.trace", "", "trace for TestWeek")
 
+// How often an announcement holds depends on the trace. In the generated one, more jobs are told the end of a boot and then start sooner,
+// on GPUs that another job has left.
+var withinTwice = flag.Float64("simulate.within-twice", 0.9, "share of the announced waits that must be right within a factor of two")
+
 // TestWeek runs the first two days of a trace on enough nodes. Every job must finish, for little more than the lower
 // bound, and most must start when capmgr has announced it. The trace is not part of the repository:
 //
@@ -39,7 +43,7 @@ func TestWeek(t *testing.T) {
 	if lost := c.Systems[0].GPUHours; lost.Evicted > lost.Running/1000 {
 		t.Errorf("evictions lost %.0f GPU-hours, although nodes could be launched", lost.Evicted)
 	}
-	if a := c.Announcements; a.Within20 < 0.5 || a.WithinTwice < 0.9 {
+	if a := c.Announcements; a.Within20 < 0.5 || a.WithinTwice < *withinTwice {
 		t.Error("the announced start times were wrong too often")
 	}
 }
