@@ -123,7 +123,7 @@ func (s statement) requests() [][]*pod {
 		})
 		return [][]*pod{s.gang.missing(), s.gang.minimum(), declared}
 	}
-	var units [][]*pod
+	units := [][]*pod{s.gang.running()} // New labels take effect only if the running pods could start with them.
 	for _, r := range s.gang.roles {
 		for size := 1; size <= r.unit; size++ { // Part of the unit may already be running.
 			units = append(units, r.next(size))

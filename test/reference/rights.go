@@ -147,11 +147,20 @@ func (d *decision) mayStayWithin(queues []*queuev2.Queue, request amount, bounds
 func (d *decision) mostUsage(q *queuev2.Queue, gone []*pod) amount {
 	pods := without(d.running, gone)
 	for _, g := range d.gangs {
-		if d.isHolding(g) || d.wasMoved(g) {
+		if d.isHolding(g) || d.wasMoved(g) || d.hasOpenRequest(g) {
 			pods = append(pods, g.wanted()...)
 		}
 	}
 	return d.usage(q, pods).plus(sum(d.finished))
+}
+
+func (c *cluster) hasOpenRequest(g *gang) bool {
+	for _, r := range c.world.OpenRequests() {
+		if g.is(snapshot.ObjectRef{Kind: r.Spec.Gang.Kind, Namespace: r.Namespace, Name: r.Spec.Gang.Name}) {
+			return true
+		}
+	}
+	return false
 }
 
 // nextRequests returns what a gang may ask for next: the rest of its minimum, all of it after a restart, or a part of an elastic unit.

@@ -287,7 +287,7 @@ func (w *objects) checkQueueUsage(p *plan.Plan) error {
 			if own := p.Queue(w.queueOf(pod)); own.Name != r.Name && own.Invalid != "" {
 				continue // An invalid queue is not part of the tree.
 			}
-			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfSuspendedJob(pod) {
+			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfSuspendedJob(pod) && !w.isWorkerToDelete(pod) {
 				used = used.Add(w.usageOf(pod))
 			}
 		}

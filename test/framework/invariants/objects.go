@@ -114,3 +114,11 @@ func (w *objects) isOfSuspendedJob(p *corev1.Pod) bool {
 	}
 	return false
 }
+
+// isWorkerToDelete reports whether KubeRay has been told to delete a pod. It does so only after it has created the pods that are due.
+func (w *objects) isWorkerToDelete(p *corev1.Pod) bool {
+	rc := w.rayClusters[types.NamespacedName{Namespace: p.Namespace, Name: p.Labels[ray.ClusterLabel]}]
+	return rc != nil && slices.ContainsFunc(rc.Spec.WorkerGroupSpecs, func(g rayv1.WorkerGroupSpec) bool {
+		return slices.Contains(g.ScaleStrategy.WorkersToDelete, p.Name)
+	})
+}
