@@ -109,6 +109,7 @@ var typeNames = map[string]string{
 	"Provider":       "text",
 	"AutoscalerMode": "`Auto`, `Enabled` or `Disabled`",
 	"QueueOrder":     "`SmallFirst` or `FIFO`",
+	"SpotPolicy":     "`Auto`, `Cheapest` or `OnDemandFirst`",
 	"IdleAction":     "`Report`, `ReclaimWhenNeeded` or `Reclaim`",
 	"Duration":       "duration",
 	"Quantity":       "quantity",

@@ -91,6 +91,7 @@ var otherSchemas = map[string]schema{
 	"Provider":       {"enum": []string{"aws", "karpenter", "provisioning-request", "unschedulable-pods", "signal"}},
 	"AutoscalerMode": {"enum": []string{"Auto", "Enabled", "Disabled"}},
 	"QueueOrder":     {"enum": []string{"SmallFirst", "FIFO"}},
+	"SpotPolicy":     {"enum": []string{"Auto", "Cheapest", "OnDemandFirst"}},
 	"IdleAction":     {"enum": []string{"Report", "ReclaimWhenNeeded", "Reclaim"}},
 	"Duration":       {"type": "string", "pattern": `^-?(0|[0-9.]+d|([0-9.]+d)?([0-9.]+(ns|us|µs|ms|s|m|h))+)$`},
 	"Quantity":       {"type": []string{"string", "number"}},
