@@ -28,6 +28,7 @@ func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 		m.extend(n, &c, s.Gang)
 	}
 	m.occupy(p, n, s)
+	m.useLeftOver(request, n, s)
 	m.changePlacement(placement, n, c)
 	return nil
 }

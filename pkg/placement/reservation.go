@@ -19,9 +19,23 @@ type Reservation struct {
 
 // isOpenTo reports whether a pod may use the node despite its reservation.
 func (n *Node) isOpenTo(p *snapshot.Pod, s *Search, now time.Time) bool {
+	return p.RequestOn(n.Node).FitsIn(n.Reservation.LeftOver) || n.mayBackfill(s, now)
+}
+
+// useLeftOver counts a pod against the part of a reserved node that the reservation leaves to others, unless it will be gone in time.
+func (m *Model) useLeftOver(request snapshot.Resources, n *Node, s *Search) {
+	if r := n.Reservation; r != nil && !n.mayBackfill(s, m.snapshot.Now) {
+		before := r.LeftOver
+		r.LeftOver = before.Sub(request)
+		m.journal.Record(func() { r.LeftOver = before })
+	}
+}
+
+// mayBackfill reports whether the gang of a search may use the reserved part of the node.
+func (n *Node) mayBackfill(s *Search, now time.Time) bool {
 	r, g := n.Reservation, s.Gang
 	switch {
-	case p.RequestOn(n.Node).FitsIn(r.LeftOver) || g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
+	case g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
 		return true
 	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
 		return false
