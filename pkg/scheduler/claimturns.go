@@ -40,7 +40,7 @@ func (tu *turns) scheduleClaims(promised []turn) {
 	}
 	for _, t := range claimants {
 		tu.satisfy(t.claim, t.gang)
-		if o := tu.outcome(t.gang); (t.claim < purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o) {
+		if o := tu.outcome(t.gang); tu.isHolder(t.claim, o) {
 			tu.holders = append(tu.holders, o)
 		}
 	}

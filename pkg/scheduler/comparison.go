@@ -108,7 +108,7 @@ func (pc *pricer) evictionMaySave(c *comparison) bool {
 	}
 	if pc.hasStrandedWork == nil {
 		pc.hasStrandedWork = new(slices.ContainsFunc(pc.queues.All, func(q *queue.Queue) bool {
-			return len(q.Children) == 0 && q.Occupied.MilliGPU > 0 && !pc.mayBuyBack(q.Name)
+			return len(q.Children) == 0 && !q.Occupied.IsZero() && !pc.mayBuyBack(q.Name)
 		}))
 	}
 	return *pc.hasStrandedWork

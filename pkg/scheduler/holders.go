@@ -14,6 +14,17 @@ import (
 // A claim gives a gang capacity before any queue has its turn. This must not protect the gang better than if its pods were running there.
 // The capacity is therefore given up for any gang that would be allowed to evict them, and before the holder loses a pod that does run.
 
+// isHolder reports whether a gang would lose no work if it gave up what a claim has just given it. A gang that is about to start had better
+// not do so than be evicted a moment later, unless its queue guarantees it a minimum runtime or a start.
+func (tu *turns) isHolder(c claim, o *facts.Outcome) bool {
+	isAboutToStart := len(o.Running) == 0 && o.Result.Holds && o.Result.Reason != plan.WaitingForNodes
+	if isAboutToStart && (c == planned || c == vacated) {
+		q := tu.queues.Of(o.Queue)
+		return q.MinRuntime == 0 && q.ReserveAfter == 0
+	}
+	return (c < purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o)
+}
+
 // onlyHolds reports whether a running gang can do without the capacity that it has got, at least for now. That is true of capacity for
 // elastic units, and for expected pods.
 func onlyHolds(o *facts.Outcome) bool {

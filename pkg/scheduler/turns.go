@@ -35,7 +35,8 @@ type turns struct {
 func (tu *turns) scheduleQueues(comesLast func(*facts.Result) bool) {
 	for item := tu.queues.Pop(); item != nil; item = tu.queues.Pop() {
 		o := tu.outcome(item.Gang)
-		if item.Unit != nil && tried(o, item.Unit) {
+		hasLostMinimum := o.GaveWay && !o.HasMinimum && !o.Result.Holds
+		if item.Unit != nil && (tried(o, item.Unit) || hasLostMinimum) {
 			continue
 		}
 		// A claim has already given the gang capacity. If that capacity is still booting, the gang may be able to start sooner.

@@ -124,6 +124,8 @@ func (ru *rules) mayUse(item *queue.Item, w way) bool {
 		return !ru.isTruncated()
 	case !w.evicts:
 		return true
+	case len(ru.victims.ByGang) == 0:
+		return false
 	case w.upTo == placement.Purchased && (ru.market == nil || ru.failed[g.ID]):
 		return false
 	case !w.stopsWork():
