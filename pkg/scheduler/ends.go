@@ -29,6 +29,7 @@ func (rs *reserver) plannedStart(item *queue.Item) (after *gang.Info, placed lef
 			for _, p := range g.Running {
 				rs.nodes.Evict(p, 1)
 			}
+			rs.queues.Use(g, g.Allocated.Times(-1), snapshot.Resources{})
 		}
 		leftOver := rs.placedSoon(item)
 		if leftOver == nil {
@@ -45,7 +46,7 @@ func (rs *reserver) plannedStart(item *queue.Item) (after *gang.Info, placed lef
 func (rs *reserver) placedSoon(item *queue.Item) leftOverCapacity {
 	defer rs.journal.Rollback(rs.journal.Checkpoint())
 	changes := len(rs.nodes.Changes)
-	if !rs.finder.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
+	if rs.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil || !rs.finder.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
 		return nil
 	}
 	return rs.leftOver(changes, (*placement.Node).FreeSoon)

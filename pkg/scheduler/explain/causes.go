@@ -76,6 +76,11 @@ func causeTexts(r *facts.Result) resultTexts {
 		return startFailedTexts(g)
 	case facts.ShortLivedPods:
 		return shortLivedPodsTexts(g)
+	case facts.ReservedLimit:
+		return resultTexts{
+			message:    message.Plain("what is left of its queue's limit is reserved for a workload that is ahead of it"),
+			nextAction: message.Plain("it starts after that workload, unless it declares a runtime that ends in time"),
+		}
 	case facts.PurchaseFailed:
 		return resultTexts{
 			message:    message.Plain("the purchase of nodes for it has just failed"),

@@ -24,6 +24,7 @@ const (
 	StartFailed
 	ShortLivedPods
 	PurchaseFailed
+	ReservedLimit
 
 	endOfCauses
 )
@@ -39,7 +40,7 @@ func Causes() (all []Cause) {
 // passes reports whether a cause goes away without anybody's help.
 func (c Cause) passes() bool {
 	return c == BeingEvicted || c == BeingDeleted || c == OldPodsTerminating || c == UnreleasedDevices ||
-		c == PurchaseFailed
+		c == PurchaseFailed || c == ReservedLimit
 }
 
 // RequestCause is why a condition of a CapacityRequest is set.

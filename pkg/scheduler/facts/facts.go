@@ -90,7 +90,7 @@ type Choice struct {
 
 // WaitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.
 func (r *Result) WaitsForCapacity() bool {
-	if r.MaxGPUs > 0 || r.Terminating || r.OverBudget != nil {
+	if r.MaxGPUs > 0 || r.Terminating || r.OverBudget != nil || r.Cause == ReservedLimit {
 		return false
 	}
 	switch r.Reason {
