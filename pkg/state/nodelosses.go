@@ -103,5 +103,7 @@ func runningOnlyIn(g, other *snapshot.Gang) (pods []*snapshot.Pod) {
 	return pods
 }
 
-// isGoing reports whether a node is gone, has failed, or is being drained.
-func isGoing(n *snapshot.Node) bool { return n == nil || n.Cordoned || !n.NotReadySince.IsZero() }
+// isGoing reports whether a node is gone, is being drained, or has failed in whole or in part.
+func isGoing(n *snapshot.Node) bool {
+	return n == nil || n.Cordoned || !n.NotReadySince.IsZero() || n.Interruption != "" || n.DriverError != "" || len(n.UnhealthyGPUs) > 0
+}
