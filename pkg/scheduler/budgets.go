@@ -77,7 +77,7 @@ func (ac *accounts) commitCost(item *queue.Item, found *facts.Result) *facts.Res
 		return nil
 	}
 	if spent := ac.budgets.Spent(g.Queue); spent != nil && !ac.continuesWork(g, item.Unit) {
-		if !g.NonPreemptible || found.Purchase != nil || ac.makesOthersBuy(g, found) {
+		if !g.NonPreemptible || found.Purchase != nil || ac.evictsFromBilledNodes(found) {
 			return ac.overBudget(facts.OverBudget{Budget: *spent})
 		}
 	}
@@ -88,14 +88,15 @@ func (ac *accounts) commitCost(item *queue.Item, found *facts.Result) *facts.Res
 	return ac.setAside(item, found)
 }
 
-// makesOthersBuy reports whether a result evicts unfinished work of another queue from billed nodes. That queue would buy other nodes.
-func (ac *accounts) makesOthersBuy(g *gang.Info, found *facts.Result) bool {
+// evictsFromBilledNodes reports whether a result evicts unfinished work from billed nodes. Another queue would buy new nodes for that
+// work, and a queue with a spent budget could not start it again.
+func (ac *accounts) evictsFromBilledNodes(found *facts.Result) bool {
 	isOnBilledNode := func(p *snapshot.Pod) bool {
 		n := ac.snapshot.Node(p.Node)
 		return n != nil && (n.Group != "" || n.Price > 0)
 	}
 	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
-		if v.Gang.Queue != g.Queue && v.Gang.End == nil && slices.ContainsFunc(v.Pods, isOnBilledNode) {
+		if v.Gang.End == nil && slices.ContainsFunc(v.Pods, isOnBilledNode) {
 			return true
 		}
 	}

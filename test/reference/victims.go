@@ -74,11 +74,14 @@ func (c *cluster) victimSets(g *gang, pods []*pod, isCandidate func(*gang) bool)
 // mayEvict reports whether some pods of a gang may evict a set of victims, once all waiting periods have passed.
 func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
 	for _, v := range victims {
+		if c.isSpent(g.queue) {
+			return false
+		}
 		if v.gang.queue == g.queue {
 			if v.gang.priority >= g.priority {
 				return false
 			}
-		} else if c.isSpent(g.queue) || !c.mayReclaim(g, pods, v, victims) {
+		} else if !c.mayReclaim(g, pods, v, victims) {
 			return false
 		}
 	}
