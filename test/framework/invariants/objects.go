@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
@@ -58,7 +59,7 @@ func (w *World) list() *objects {
 			all.gpuNodes[o.Name] = o
 		case *resourcev1.ResourceSlice:
 			all.devices[ptr.Deref(o.Spec.NodeName, "")] += len(o.Spec.Devices)
-		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet, *rayv1.RayJob:
+		case *appsv1.Deployment, *appsv1.ReplicaSet, *appsv1.StatefulSet, *rayv1.RayJob, *unstructured.Unstructured:
 			all.owners[o.GetUID()] = o
 		}
 	}
