@@ -80,7 +80,8 @@ func (m *Market) onDemandPrice(o *Offer) snapshot.Dollars {
 // likelyPrice returns what a node of an offer will probably be billed at. Providers fall back to the on-demand price if they do not know
 // the price of a Spot instance. That is safe for limits, but would never let Spot win.
 func (p *Purchase) likelyPrice(o *Offer) float64 {
-	if p.policy == snapshot.SpotAuto && isSpot(*o) && o.Group.Price == p.onDemandPrice(o) {
+	isPublished := o.Group.OnDemandPrice > 0
+	if p.policy == snapshot.SpotAuto && isSpot(*o) && !isPublished && o.Group.Price == p.onDemandPrice(o) {
 		return assumedSpotShare * float64(o.Group.Price)
 	}
 	return float64(o.Group.Price)

@@ -10,6 +10,7 @@ import (
 	"k8s.io/client-go/informers"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -92,6 +93,11 @@ func (m *manager) SchedulerForQueueLabel() string {
 		return ""
 	}
 	return m.config.SchedulerNames[0]
+}
+
+// PublishPrices passes prices to the manager, as if it had just read them from Karpenter.
+func (w *World) PublishPrices(byType map[string]cloud.TypePrices) {
+	w.manager.cache.SetPrices(cloud.Prices{ReadAt: w.Now, ByType: byType})
 }
 
 // ReportHead passes a report from the head of a RayCluster to the manager. Ray is not simulated, so heads never report on their own.

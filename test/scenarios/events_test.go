@@ -176,6 +176,7 @@ var events = map[string]struct {
 	"accept":     {1, "GROUP: launches and listings succeed again", accept},
 	"unreadable": {2, "GROUP ERROR: listing the group fails", unreadable},
 	"template":   {2, "GROUP VERSION: change the version of the launch template", template},
+	"prices":     {4, "TYPE ZONE ON-DEMAND SPOT: Karpenter publishes these hourly prices", publishPrices},
 	"unlisted":   {2, "GROUP N: the newest N instances are missing in the listing", unlisted},
 
 	"reject":      {3, "NODE gpus|all REASON: its kubelet rejects the pods with GPUs, or all pods", reject},
