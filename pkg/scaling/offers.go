@@ -38,6 +38,8 @@ type Offer struct {
 	// delivered is a copy of Group that is limited to as many new instances as its last launch got before it failed. It can be bought
 	// during the back-off. It is nil if there is no such launch.
 	delivered *snapshot.NodeGroup
+	// maxPurchase limits the nodes of a whole purchase that uses delivered. It is 0 if there is no such limit.
+	maxPurchase int
 }
 
 // Unavailability is the reason why no nodes of an offer can be launched.

@@ -34,6 +34,7 @@ type groupBuilder struct {
 // addNodeGroups adds the configured node groups, together with what the cloud reports about them.
 func (b *groupBuilder) addNodeGroups() {
 	b.findLaunchFailures()
+	b.addWastedLaunches()
 	b.groupHistory.observeBootTimes(b.requests)
 	b.groups.listed.expire(b.snapshot.Now)
 	b.groups.agePrices(b.snapshot.Now)

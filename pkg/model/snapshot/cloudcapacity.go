@@ -34,6 +34,18 @@ type LaunchFailure struct {
 	Said Quotation // This is the error of the last launch.
 }
 
+// LaunchRound is the time in which a gang can try all node groups, and then combine what each of them has.
+const LaunchRound = 15 * time.Minute
+
+// WastedLaunches describes the launches for equal gangs whose instances were returned, because the cloud had only a part of them.
+type WastedLaunches struct {
+	// Rounds counts the periods of LaunchRound with such launches. RoundBegan is the beginning of the latest one.
+	Rounds     int
+	RoundBegan time.Time
+	// ByGroup has the latest such launch of each node group.
+	ByGroup map[string]LaunchFailure
+}
+
 // Quotation is a message that was read from a CapacityRequest. It may name anything in the namespace of that request.
 type Quotation struct{ Namespace, Text string }
 

@@ -84,6 +84,8 @@ type Snapshot struct {
 	// LostPods counts the pods that workloads have lost with their nodes, and that have no successor on a node yet. The key is
 	// Gang.ReplacedBy. It is filled only if there is a monthly budget.
 	LostPods map[string]int
+	// WastedLaunches is keyed by Gang.PodSetHash.
+	WastedLaunches map[string]WastedLaunches
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.
 	KValue float64
 
