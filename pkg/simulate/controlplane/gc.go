@@ -30,10 +30,11 @@ func (g *garbageCollector) deleted(o store.Object) {
 	}
 }
 
-// nextDue ignores owners without pods. Their CapacityRequests are deleted whenever the next event happens.
+// nextDue ignores owners without dependents.
 func (g *garbageCollector) nextDue() (next time.Time) {
 	for owner, at := range g.deletedAt {
-		if store.CountOwned[*corev1.Pod](g.api.Objects, owner) > 0 {
+		isOwned := func(r *v1alpha1.CapacityRequest) bool { return r.Spec.Gang.UID == owner }
+		if store.CountOwned[*corev1.Pod](g.api.Objects, owner) > 0 || len(store.Select(g.api.Objects, isOwned)) > 0 {
 			next = timeline.Earliest(next, at.Add(GCDelay))
 		}
 	}
