@@ -245,6 +245,9 @@ func (l *Limits) countEmpty(n EmptyNode, count int) {
 		for _, q := range l.pathOf(n.Queue) {
 			l.used(q).add(n.group, count)
 		}
+		for _, q := range l.unused[n.ID] {
+			l.used(q).unused.add(n.group, count)
+		}
 	}
 	add(count)
 	l.journal.Record(func() { add(-count) })
