@@ -50,7 +50,7 @@ func (p *placer) placeParts(parts []*part) bool {
 		if step.option > 0 && !isWorthIt && !p.explorer.isPrescribed(step) {
 			continue
 		}
-		newer := len(p.explorer.alternatives)
+		newer, supplied := len(p.explorer.alternatives), p.supplied
 		if !p.placePart(next) {
 			if !next.lacksOnlyRoom() {
 				continue
@@ -62,7 +62,13 @@ func (p *placer) placeParts(parts []*part) bool {
 		if p.search.isThorough && step.option+1 < len(parts) {
 			p.explorer.reconsider(step, false)
 		}
+		foundRoom, conflicts := p.supplied == supplied, p.conflicts
 		if p.placeParts(without(parts, step.option)) {
+			// The later parts may need less from the suppliers if they can choose their nodes first.
+			mayBeInTheWay := foundRoom && p.supplied > supplied && p.conflicts > conflicts
+			if mayBeInTheWay && step.option+1 < len(parts) {
+				p.explorer.reconsider(step, true)
+			}
 			return true
 		}
 		stuck = cmp.Or(p.stuck, next) // A prescribed path may end without trying a part.

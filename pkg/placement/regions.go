@@ -104,9 +104,10 @@ type gpuDomain struct {
 // or instance type. If the constraint is only a preference, the last region allows all nodes.
 func (p *placer) gpuRegions(d demand) (regions []region) {
 	c := d.constraint
-	// A preference is a reason to buy other nodes, but not to evict more.
-	isBuying := slices.ContainsFunc(p.search.Suppliers, func(s Supplier) bool { return len(s.Prospects()) > 0 })
-	if c.Required == 0 && len(p.search.Suppliers) > 0 && (!isBuying || len(p.search.Suppliers) > 1) {
+	// A preference is a reason to buy other nodes, but not to evict more. Victims that go before anything is bought lose no work.
+	buyer := slices.IndexFunc(p.search.Suppliers, func(s Supplier) bool { return len(s.Prospects()) > 0 })
+	isBuying, evictsLast := buyer >= 0, buyer < len(p.search.Suppliers)-1
+	if c.Required == 0 && evictsLast {
 		return anywhere
 	}
 	if home := p.gpuHome(p.gang, c, d.pods); home != nil {

@@ -71,17 +71,25 @@ func (p *placer) showBootingNodes(visitor *snapshot.Pod) {
 	}
 }
 
-// putBack repeats some placements in their order, and reports whether the filters accept them all.
+// putBack repeats some placements, and reports whether the filters accept them all. If they refuse a pod, a later one of the same stage may
+// go first and lower the skew. The placements are left in the order in which they were accepted.
 func (p *placer) putBack(placed []snapshot.PlannedChange) bool {
-	for _, c := range placed {
-		p.Evaluated++
-		reason, err := p.filter(c.Pod, c.Node, true)
-		if p.fail(err) || reason != "" || p.fail(p.put(c.Pod, p.Find(c.Node), &p.search)) {
+	for ; len(placed) > 0; placed = placed[1:] {
+		k := slices.IndexFunc(placed, func(c snapshot.PlannedChange) bool { return stageOf(c.Pod) == stageOf(placed[0].Pod) && p.accepts(c) })
+		if k < 0 || p.fail(p.put(placed[k].Pod, p.Find(placed[k].Node), &p.search)) {
 			p.isContested = true
 			return false
 		}
+		placed[0], placed[k] = placed[k], placed[0]
 	}
 	return true
+}
+
+// accepts reports whether the filters accept a placement as the next one.
+func (p *placer) accepts(c snapshot.PlannedChange) bool {
+	p.Evaluated++
+	reason, err := p.filter(c.Pod, c.Node, true)
+	return !p.fail(err) && reason == ""
 }
 
 func isSpread(p *snapshot.Pod) bool {
