@@ -10,6 +10,11 @@ import (
 
 // mayReclaim reports whether the shares of the queues allow the preemptor to evict a victim of another queue.
 func (s *search) mayReclaim(v *Victim, c contest) bool {
+	// A gang is not stopped for the sake of its own elastic pods that have yet to start. It can lose those instead.
+	if v.Whole && s.Grown != nil && !s.Grown(v.Gang).IsZero() {
+		defer s.Journal.Rollback(s.Journal.Checkpoint())
+		s.Queues.Use(v.Gang, s.Grown(v.Gang).Times(-1), snapshot.Resources{})
+	}
 	if !hasGPUs(v.Gang) {
 		c.MilliGPU = 0
 		if c.isOnGPUNode && s.blocksGuaranteedGPUs(v, c.Resources) {

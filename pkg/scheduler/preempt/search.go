@@ -25,6 +25,8 @@ type Cluster struct {
 	Scheduled map[snapshot.GangID]bool
 	// IsAdmitted reports whether new pods of a gang may run in its queue. If it is nil, all may.
 	IsAdmitted func(*gang.Info) bool
+	// Grown returns what the decision holds for the elastic pods of a gang that do not run yet. It may be nil.
+	Grown func(*gang.Info) snapshot.Resources
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
 
