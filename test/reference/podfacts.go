@@ -37,6 +37,13 @@ func checkGangRequest(s statement) {
 	for _, pods := range s.requests() {
 		needs = append(needs, sum(pods).of(s.Resource))
 	}
+	// A running gang whose queue or priority has changed needs room for all of its pods under the new settings.
+	seen := s.world.Decided()
+	for _, a := range seen.Admissions {
+		if s.gang.is(seen.Gang(a.Gang).Ref()) {
+			needs = append(needs, sum(s.gang.running()).of(s.Resource))
+		}
+	}
 	isOneOf(s, s.Amount, needs...)
 }
 
