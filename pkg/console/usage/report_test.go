@@ -196,6 +196,7 @@ func TestPeriods(t *testing.T) {
 		{"30d", "", "Mar 12 00:00 to Jan 1"},
 		{"1d12h", "1d", "Apr 9 00:00 to Apr 11"},
 		{"2026-03-01", "2026-04-01", "Mar 1 00:00 to Apr 1"},
+		{"2w", "", "Mar 28 00:00 to Jan 1"},
 		{"90m", "", "Apr 11 00:00"},
 		{"30", "", "--since must be a duration"},
 		{"-1h", "", "--since must be a duration"},

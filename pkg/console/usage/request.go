@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -96,6 +97,11 @@ func parseTime(text string, now time.Time) (time.Time, error) {
 	for _, layout := range []string{time.DateOnly, monthLayout} {
 		if date, err := time.Parse(layout, text); err == nil {
 			return date, nil
+		}
+	}
+	if number, isInWeeks := strings.CutSuffix(text, "w"); isInWeeks {
+		if weeks, err := strconv.ParseUint(number, 10, 8); err == nil {
+			return now.Add(-time.Duration(weeks) * 7 * 24 * time.Hour), nil
 		}
 	}
 	ago, err := v1alpha1.ParseDuration(text)
