@@ -32,9 +32,13 @@ func (x *Explainer) outcomeStatus(o *facts.Outcome, g *gang.Info) plan.Status {
 	if e := o.Eviction; e != nil && o.Result.Reason == plan.Running {
 		s.Reason, s.Message = plan.Preempted, message.Format("it is being evicted %s", e.Reason)
 		if evicted := x.Victims.OfGang[o.ID]; evicted < len(o.Running) {
+			verb := "are"
+			if evicted == 1 {
+				verb = "is"
+			}
 			s.Reason = plan.Running
 			s.Message = plan.Fact{Kind: plan.FactEvictedPods, Amount: int64(evicted), Total: int64(len(o.Running))}.
-				In(message.Format("%d of its %s are being evicted %s", evicted, plan.Count(len(o.Running), "pod"), e.Reason))
+				In(message.Format("%d of its %s %s being evicted %s", evicted, plan.Count(len(o.Running), "pod"), verb, e.Reason))
 		} else if e.Beneficiary != nil {
 			s.PreemptedFor = e.Beneficiary.Ref().Mention()
 		}
