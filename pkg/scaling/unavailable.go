@@ -18,6 +18,8 @@ type Unavailable struct {
 	Limit *ExceededLimit
 	// Offer is set if a node group would suit the pods, but the cloud does not launch its nodes at the moment.
 	Offer *Offer
+	// Retry is the earliest time at which any such node group is tried again.
+	Retry time.Time
 	// Rejected is set if a node group would suit the pods, but its kubelets reject such pods.
 	Rejected *Offer
 	// Zone is set if a node group would suit the pods, but is not in the gang's zone.
@@ -44,6 +46,8 @@ func (u *Unavailable) Until() time.Time {
 	switch {
 	case u.Limit != nil:
 		return u.Limit.Until
+	case u.Offer != nil && u.Offer.Begins.IsZero():
+		return earliest(u.Offer.Until, u.Retry)
 	case u.Offer != nil:
 		return u.Offer.Until
 	case u.Rejected != nil:
