@@ -30,7 +30,7 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
 		setbacks: map[role]*setback{}, shared: map[role][]string{},
 	}
-	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
+	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0]) && !RestoresSafeMinimum(p.Snapshot, p.Nodes, p.gang, pods[0])
 	if p.takesTurns(pods) {
 		for k := range b.choices {
 			b.choices[k].turn = p.turnOf(&b.choices[k].Offer, p.gang.PodSetHash, p.gang.Created)

@@ -74,6 +74,7 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 				continue
 			}
 			r := resize{
+				cluster:     s,
 				now:         s.Now,
 				gang:        g,
 				group:       grp,

@@ -12,9 +12,10 @@ import (
 
 // resize computes the change to one worker group.
 type resize struct {
-	now   time.Time
-	gang  *snapshot.Gang
-	group *snapshot.Subgroup
+	cluster *snapshot.Snapshot
+	now     time.Time
+	gang    *snapshot.Gang
+	group   *snapshot.Subgroup
 	*snapshot.WorkerGroup
 	// grant is nil if the decision has not determined a size for the group.
 	grant *Grant
@@ -82,6 +83,7 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 			}
 		}
 		order := newScaleDownOrder(r.gang, r.group, grant.Evicted, grant.Bound)
+		order.keepSafeMinimum(r.cluster, r.gang, r.group)
 		n := order.first(r.Replicas-to, r.Replicas)
 		if cause != plan.Granted && IsStalled(r.WorkerGroup, r.now) {
 			// Idle workers are removed without waiting for pods that will never be created.

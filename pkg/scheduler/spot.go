@@ -102,9 +102,10 @@ func (sp *spotFilter) chooseShunned(item *queue.Item) (savesMoney bool) {
 	roles := map[string]spotRole{}
 	for _, p := range item.Pods {
 		if _, known := roles[p.Group]; !known {
-			r := spotRole{resilience: item.Gang.ResilienceOf(p.Group, item.Unit != nil)}
+			isElastic := item.Unit != nil && !scaling.RestoresSafeMinimum(sp.snapshot, sp.nodes, item.Gang, p)
+			r := spotRole{resilience: item.Gang.ResilienceOf(p.Group, isElastic)}
 			if sp.market != nil {
-				r.SpotChoice = sp.trialPurchase(item.Gang).SpotChoiceFor(p, item.Unit != nil)
+				r.SpotChoice = sp.trialPurchase(item.Gang).SpotChoiceFor(p, isElastic)
 			}
 			roles[p.Group] = r
 		}

@@ -92,7 +92,7 @@ func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, polic
 	case r.SuitsSpot() == isSpot:
 		return resilienceClauses[r]
 	case isSpot:
-		return "Spot nodes because no on-demand nodes were available"
+		return "Spot nodes where no on-demand nodes were available within its limits, or its pods on them were removed"
 	case choice.RisksTooMuch:
 		return "on-demand nodes because interruptions would cost more than Spot nodes save"
 	}
