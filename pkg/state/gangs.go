@@ -342,6 +342,10 @@ func podSetHash(g *snapshot.Gang) string {
 		if class[grp.Name] == "" && grp.Template != nil {
 			class[grp.Name] = grp.Template.Class
 		}
+		// Such workers are removed after a failed purchase, and their template has another class. The back-off must still apply then.
+		if grp.Workers != nil && grp.Min == 0 {
+			delete(class, grp.Name)
+		}
 		text = append(text, grp.Name+"="+strconv.Itoa(grp.Min)+":"+class[grp.Name]+":"+grp.Request.String()+"\n"...)
 	}
 	return formatPodSetHash(sha256.Sum256(text), g.SingleZone)
