@@ -30,7 +30,7 @@ type Limits struct {
 	requests map[string]*snapshot.CapacityRequest
 	// unused maps the instances without work to the queues that are charged for them.
 	unused map[string][]string
-	// withheld has the node groups in which a queue has been refused a takeover.
+	// withheld has the node groups in which a queue has been refused a takeover since the last search for new nodes began.
 	withheld map[queueAndGroup]bool
 	// hasNodes is true once the existing nodes have been added to the queues' usage. See used.
 	hasNodes bool
