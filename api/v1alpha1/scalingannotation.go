@@ -22,7 +22,7 @@ func ParseScalingAnnotation(text string) (*Scaling, error) {
 		return nil, errors.New("maxMonthlyCost has an annotation of its own, " + MaxMonthlyCostAnnotation)
 	case s.MinGPUs != 0 || s.NodeGroups != nil || s.PreemptionDelay != nil:
 		return nil, errors.New("minGPUs, nodeGroups and preemptionDelay can only be set in the configuration")
-	case s.SpotPolicy != "":
+	case s.SpotPolicy != "" || hasField(text, "spotPolicy"): // Earlier releases refuse the field even if it is empty.
 		return nil, errors.New("spotPolicy can only be set in the configuration")
 	case s.MaxGPUs == nil && s.MaxHourlyCost == nil && s.MaxNewNodesPerHour == nil && len(s.MaxNodes) == 0:
 		return nil, errors.New("must have maxGPUs, maxHourlyCost, maxNewNodesPerHour or maxNodes")
@@ -37,6 +37,20 @@ func ParseScalingAnnotation(text string) (*Scaling, error) {
 		return nil, err
 	}
 	return s, nil
+}
+
+// hasField reports whether a YAML mapping has a field, in any letter case and with any value.
+func hasField(text, name string) bool {
+	var fields map[string]any
+	if err := yaml.Unmarshal([]byte(text), &fields); err != nil {
+		return false
+	}
+	for key := range fields {
+		if strings.EqualFold(key, name) {
+			return true
+		}
+	}
+	return false
 }
 
 // maxAnnotationBytes limits the annotations that hold settings. It is enough for maxNodes of a hundred node groups.
