@@ -28,8 +28,10 @@ func TestEvents(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// The queue's youngest workloads lose the least work. They are a Ray cluster on one node and two jobs on another.
+	const rayCluster, twoJobs = 1 + gpusPerNode, gpusPerNode
 	want := map[string]Work{"a job ends": {Bound: gpusPerNode}, "a node joins": {Bound: gpusPerNode},
-		"a job preempts": {Evicted: 2 * (1 + gpusPerNode)}}
+		"a job preempts": {Evicted: rayCluster + twoJobs}}
 	for _, e := range Events {
 		if _, got := f.After(e, 0); got != want[e.Name] {
 			t.Errorf("%s: got %+v, want %+v", e.Name, got, want[e.Name])
