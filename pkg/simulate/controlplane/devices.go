@@ -29,7 +29,7 @@ var deviceClass = &resourcev1.DeviceClass{
 	},
 }
 
-// draDriver publishes GPUs through Dynamic Resource Allocation, and releases the claims of deleted pods.
+// draDriver publishes GPUs through Dynamic Resource Allocation, and releases the claims of pods that have ended.
 type draDriver struct {
 	passive
 
@@ -52,6 +52,13 @@ func newDRADriver(api *APIServer) *draDriver {
 func (d *draDriver) adopt(claim *resourcev1.ResourceClaim) {
 	if len(claim.Status.ReservedFor) == 1 {
 		d.claims[claim.Status.ReservedFor[0].UID] = claim
+	}
+}
+
+// podWritten releases the claim of a finished pod, as kube-controller-manager does.
+func (d *draDriver) podWritten(p *corev1.Pod) {
+	if Terminated(p) {
+		d.deleted(p)
 	}
 }
 
