@@ -62,6 +62,11 @@ func (wr *writer) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 			}
 		}
 	}
+	return append(steps, wr.withSuspensions(evictions)...)
+}
+
+// withSuspensions returns the evictions that have pods. If a whole workload is evicted and can be suspended, its suspension comes first.
+func (wr *writer) withSuspensions(evictions []plan.Evict) (steps []plan.Step) {
 	for _, e := range evictions {
 		victim := wr.gangs[e.Gang.GangID()]
 		if object := victim.Ray.Suspendable; e.Whole && object.UID != "" && !victim.Deleted {
