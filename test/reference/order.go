@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // This file checks that capacity goes to the gang whose turn it is.
@@ -52,7 +53,7 @@ func (d *decision) checkReservation(g *gang) {
 	var claimed, overtaking placement
 	for _, a := range d.bound {
 		switch other := a.pod.role.gang; {
-		case d.mayHaveClaim(other):
+		case d.mayHaveClaim(other), d.couldEvictAtOnce(other, g):
 			claimed = append(claimed, a)
 		case !d.mayBackfill(other, g, r):
 			overtaking = append(overtaking, a)
@@ -67,6 +68,22 @@ func (d *decision) checkReservation(g *gang) {
 	if _, fits := d.placeBeyondLimits(q); !fits {
 		d.violated(InTurn, "a reservation is overtaken", "%s loses %s to %s", g, r.Nodes, overtaking)
 	}
+}
+
+// couldEvictAtOnce reports whether other work could evict a gang as soon as it has started. Its reservation does not protect it any better,
+// unless its queue guarantees a start with reserveAfter.
+func (d *decision) couldEvictAtOnce(other, g *gang) bool {
+	guaranteesStart := slices.ContainsFunc(d.world.Decided().Queues, func(q *snapshot.Queue) bool { return q.Name == g.queue && q.ReserveAfter > 0 })
+	if !g.preemptible || guaranteesStart || d.minRuntime(other, g) > 0 {
+		return false
+	}
+	mine, theirs := d.branches(other, g)
+	if len(mine) == 0 || len(theirs) == 0 {
+		return other.queue == g.queue && other.priority > g.priority
+	}
+	rival := theirs[len(theirs)-1]
+	wouldBorrow := !staysWithin(rival, quotaOf, d.mostUsage(rival, nil), sum(g.missing()))
+	return wouldBorrow && d.mayStayWithin(mine, sum(other.missing()), quotasOf)
 }
 
 // isAwaited reports whether a reservation can count on the end of a pod.
