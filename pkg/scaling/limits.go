@@ -46,6 +46,8 @@ type usage struct {
 	reused tally
 	// takenOver is what the other takeovers of this decision add to the tally.
 	takenOver tally
+	// plannedMilliGPU is the part of the tally's GPUs that this decision buys, or keeps room for.
+	plannedMilliGPU int64
 	// limits is nil until Limits.limitsAlong needs it.
 	limits []QueueLimits
 }
@@ -248,6 +250,7 @@ func (l *Limits) add(queues []string, g *snapshot.NodeGroup, count int) {
 	for _, q := range queues {
 		l.of(q).add(g, count)
 		l.of(q).launches += count
+		l.of(q).plannedMilliGPU += amountOfNodes(g, count).milliGPU
 	}
 }
 

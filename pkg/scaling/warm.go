@@ -77,7 +77,8 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 	missing := limits.MinGPUs*1000 - w.Limits.UsedMilliGPUs(q.Name) - w.milliGPUs[q.Name]
 	offers, _ := w.OffersOf(path)
 	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return o.Group.NeedsPods })
-	for _, n := range cheapestNodes(w.freeNodes(offers), missing) {
+	// The cloud may refuse the nodes that are only planned, so no existing node is given up for them.
+	for _, n := range cheapestNodes(w.freeNodes(offers), missing+w.Limits.of(q.Name).plannedMilliGPU) {
 		w.counted[n.Name], w.kept[n.Name], w.KeptFor[n.Name] = true, true, q.Name
 		missing -= n.Free().MilliGPU
 		for _, queue := range path {
