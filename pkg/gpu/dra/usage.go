@@ -121,7 +121,8 @@ func leaving(node *snapshot.Node, changes []snapshot.PlannedChange) map[string]b
 	}
 	for k := range changes {
 		if c := &changes[k]; c.Pod.Node == node.Name {
-			gone[c.Pod.UID] = c.Node == nil || c.Node.Name != node.Name
+			// A pod that is moved within its node gets new devices, and gives up its old ones.
+			gone[c.Pod.UID] = c.Node == nil || c.Node.Name != node.Name || c.Devices != nil
 		}
 	}
 	return gone
