@@ -67,11 +67,11 @@ func (m *Model) isReserved(n *snapshot.Node) bool {
 func (m *Model) updateReserved(before *snapshot.Snapshot) {
 	for _, g := range m.snapshot.NodeGroups {
 		hasReserved := func(b *bucket) bool { return b.group == g.Name && b.isReserved }
-		if g == before.NodeGroup(g.Name) || !g.OnlyReserved() && len(g.Reservations) == 0 && !slices.ContainsFunc(m.sorted, hasReserved) {
+		if g == before.NodeGroup(g.Name) || (!g.OnlyReserved() && len(g.Reservations) == 0 && !slices.ContainsFunc(m.sorted, hasReserved)) {
 			continue
 		}
 		for _, i := range g.Instances {
-			if n := m.ByName[i.Node]; n != nil && n.bucket.isReserved != (g.OnlyReserved() || i.Reserved && len(g.Reservations) > 0) {
+			if n := m.ByName[i.Node]; n != nil && n.bucket.isReserved != (g.OnlyReserved() || (i.Reserved && len(g.Reservations) > 0)) {
 				m.remove(n.Node)
 				m.ByName[n.Name] = m.add(&Node{Node: n.Node})
 			}

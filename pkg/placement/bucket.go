@@ -95,7 +95,7 @@ func (b *bucket) next(k int, request snapshot.Resources) int {
 		}
 		// Skip to the first node with as many GPUs and enough CPU, or with more GPUs.
 		k = b.nodes.Search(k+1, b.nodes.Len(), func(n *Node) bool {
-			return n.free.MilliGPU < gpus || n.free.MilliGPU == gpus && n.free.MilliCPU < request.MilliCPU
+			return n.free.MilliGPU < gpus || (n.free.MilliGPU == gpus && n.free.MilliCPU < request.MilliCPU)
 		})
 	}
 	return k

@@ -86,7 +86,7 @@ func (m *Model) Diagnose(p *snapshot.Pod, s Search) (d *Diagnosis, err error) {
 			return
 		}
 		have := &d.Obstacles[k]
-		if o.Most > have.Most || o.Most == have.Most && o.Nearest < have.Nearest {
+		if o.Most > have.Most || (o.Most == have.Most && o.Nearest < have.Nearest) {
 			have.Nearest, have.Most, have.Until = o.Nearest, o.Most, o.Until
 		}
 		have.Nodes += o.Nodes

@@ -85,7 +85,7 @@ func (m *Model) expectedLabel(n *snapshot.Node, label string) string {
 // GetsLabel reports whether new nodes of a group are expected to have a label. AWS labels only some instance types, so the group's
 // existing nodes are the best evidence.
 func (m *Model) GetsLabel(g *snapshot.NodeGroup, label string) bool {
-	if g.Template != nil && labelOf(g.Template, label) != "" || slices.Contains(zonalLabels, label) {
+	if (g.Template != nil && labelOf(g.Template, label) != "") || slices.Contains(zonalLabels, label) {
 		return true
 	}
 	expected := label == corev1.LabelTopologyZone || strings.HasPrefix(label, awsTopologyPrefix)

@@ -94,7 +94,7 @@ func (p *placer) topologyRegions(d demand) (regions []region) {
 	joins := slices.ContainsFunc(all.below(max(1, c.Required)), func(o *domain) bool { return o.isHome })
 	for depth := narrowest; depth >= c.Required; depth-- {
 		for _, o := range all.below(depth) {
-			if !o.most.holds(need) && !o.canGrow || joins && !o.isHome {
+			if (!o.most.holds(need) && !o.canGrow) || (joins && !o.isHome) {
 				continue
 			}
 			if depth < narrowest {

@@ -61,7 +61,7 @@ func (m *Model) find(p *snapshot.Pod, s *Search) (*Node, error) {
 			if best.Node != nil && !n.betterThan(&best, p) {
 				break // The remaining nodes of the bucket are even worse.
 			}
-			if !n.suffices(p, request, false) || s.HasTopology() && m.Excludes(p, n.Node, s) {
+			if !n.suffices(p, request, false) || (s.HasTopology() && m.Excludes(p, n.Node, s)) {
 				continue
 			}
 			switch reason, err := m.fits(p, n.Node, s, p.Node != ""); { // A pod that is moved starts again only after the evictions.
@@ -104,7 +104,7 @@ func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refu
 	}
 	for _, n := range candidates {
 		if !n.suffices(p, p.RequestOn(n.Node.Node), true) ||
-			s.excludesBucket(p, n.Node) || best.Node != nil && !n.betterThan(&best, p) {
+			s.excludesBucket(p, n.Node) || (best.Node != nil && !n.betterThan(&best, p)) {
 			continue
 		}
 		reason, err := m.fits(p, n.Node, s, true)
@@ -121,11 +121,11 @@ func (m *Model) findTerminating(p *snapshot.Pod, s *Search, best candidate, refu
 // fits returns why a pod cannot be placed on a node that has enough capacity for it, or "" if it can. Fitter explains soon.
 func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, error) {
 	m.Evaluated++
-	if s.Accept != nil && !s.Accept(n) || s.Admit != nil && !s.Admit(p, n) ||
-		!n.DrainAt.IsZero() && m.outlasts(p, n) ||
+	if (s.Accept != nil && !s.Accept(n)) || (s.Admit != nil && !s.Admit(p, n)) ||
+		(!n.DrainAt.IsZero() && m.outlasts(p, n)) ||
 		m.IsShunned(p, n) ||
-		s.HasTopology() && m.Excludes(p, n, s) ||
-		n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now) {
+		(s.HasTopology() && m.Excludes(p, n, s)) ||
+		(n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now)) {
 		return "excluded", nil // Diagnose works out which rule applies.
 	}
 	if m.isWithheld(p, n, s) {

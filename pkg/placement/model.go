@@ -172,8 +172,8 @@ func (c *capacity) suffices(p *snapshot.Pod, request snapshot.Resources, soon bo
 	if freePods <= 0 || !request.FitsIn(free) {
 		return false
 	}
-	return p.Sharing.Count == 0 && len(c.shared) == 0 ||
-		c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon)
+	return (p.Sharing.Count == 0 && len(c.shared) == 0) ||
+		(c.hasGPUs(p, request.MilliGPU, soon) && freePods > c.newHolders(p, request.MilliGPU, soon))
 }
 
 // New returns the model of an empty cluster.

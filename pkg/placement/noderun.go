@@ -14,7 +14,7 @@ func (r *nodeRun) add(n *Node) {
 	r.nodes++
 	r.firstName, r.leastMemory = min(r.firstName, n.Name), min(r.leastMemory, n.Allocatable.Memory)
 	more := n.Allocatable.Memory - r.largest.Allocatable.Memory
-	if more > 0 || more == 0 && n.Name < r.largest.Name {
+	if more > 0 || (more == 0 && n.Name < r.largest.Name) {
 		r.largest = n
 	}
 }

@@ -12,7 +12,7 @@ import (
 // that only for a topology spread, which may need the roles to take turns.
 func (p *placer) placeBelow(parent *snapshot.TopologyConstraint, pods []*snapshot.Pod) bool {
 	parts := p.split(pods, parent)
-	if !mayInterleave(parts) || p.search.isThorough && !slices.ContainsFunc(pods, isSpread) {
+	if !mayInterleave(parts) || (p.search.isThorough && !slices.ContainsFunc(pods, isSpread)) {
 		return p.placeParts(parts)
 	}
 	for step, interleaves := range choose(&p.explorer, slices.Values([]bool{false, true})) {
@@ -45,7 +45,7 @@ func (p *placer) placeParts(parts []*part) bool {
 	var stuck *part // This part did not fit after another one. While it is nil, no part has been able to go first.
 	older := len(p.explorer.alternatives)
 	for step, next := range choose(&p.explorer, slices.Values(parts)) {
-		mayHelp := stuck == nil || next == stuck && !next.equals(parts[0])
+		mayHelp := stuck == nil || (next == stuck && !next.equals(parts[0]))
 		isWorthIt := mayHelp && (len(parts) <= maxFreelyOrdered || p.hasBudget(false))
 		if step.option > 0 && !isWorthIt && !p.explorer.isPrescribed(step) {
 			continue
@@ -87,7 +87,7 @@ func (p *placer) placePart(t *part) (ok bool) {
 	}
 	t.wasRefused, t.hadConflict = p.refusals > refusals, p.conflicts > conflicts && p.DependsOnOthers(t.pods...)
 	if !ok {
-		p.stuck, p.isContested = t, p.isContested || len(p.pods) > 1 && !t.lacksOnlyRoom()
+		p.stuck, p.isContested = t, p.isContested || (len(p.pods) > 1 && !t.lacksOnlyRoom())
 	}
 	return ok
 }

@@ -51,8 +51,8 @@ func (p *placer) placeFirst(pods []*snapshot.Pod) bool {
 
 // areInterchangeable reports whether it makes no difference to any pod of the search which of two nodes it gets.
 func (p *placer) areInterchangeable(a, b *Node) bool {
-	return a == b || a.bucket == b.bucket && a.free == b.free && a.terminating == b.terminating &&
-		len(a.shared)+len(b.shared) == 0 && !p.DependsOnOthers(p.pods...)
+	return a == b || (a.bucket == b.bucket && a.free == b.free && a.terminating == b.terminating &&
+		len(a.shared)+len(b.shared) == 0 && !p.DependsOnOthers(p.pods...))
 }
 
 // placeOnBest places the first of some equal pods on the fullest node that fits, unless another node is cheaper or the pod prefers it.
@@ -68,7 +68,7 @@ func (p *placer) placeOnBest(pods []*snapshot.Pod, s *Search) bool {
 	if hasChoice && p.chooser != nil {
 		n = p.preferred(pods[0], s, n)
 	}
-	p.isContested = p.isContested || n != fullest && !allAlike(p.pods) // The preference may be in the way of a later pod.
+	p.isContested = p.isContested || (n != fullest && !allAlike(p.pods)) // The preference may be in the way of a later pod.
 	return !p.fail(p.put(pods[0], n, s))
 }
 
@@ -79,7 +79,7 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 	}
 	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
 		ok, err := o.Apply()
-		if ok && err == nil && (p.placeOnBest(pods, s) || o.IsPartial && p.supply(pods, s)) {
+		if ok && err == nil && (p.placeOnBest(pods, s) || (o.IsPartial && p.supply(pods, s))) {
 			if o.MayCostMore || p.search.isThorough {
 				p.explorer.reconsider(step, o.MayCostMore)
 			}

@@ -84,7 +84,7 @@ func (p *placer) hasBudget(succeeded bool) (has bool) {
 	case succeeded:
 		has = work < maxImprovementWork
 	default:
-		has = work < minRepairWork || work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision
+		has = work < minRepairWork || (work < maxRepairWork && p.repairWork+work < maxRepairWorkOfDecision)
 	}
 	p.CutShort = p.CutShort || !has
 	return has
@@ -163,7 +163,7 @@ func (p *placer) inSomeRegion(d demand, place func() bool) bool {
 			}
 			return true
 		}
-		if p.err != nil || len(p.search.Suppliers) > 0 && p.IsOverBudget() {
+		if p.err != nil || (len(p.search.Suppliers) > 0 && p.IsOverBudget()) {
 			break
 		}
 	}

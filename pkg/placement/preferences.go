@@ -52,7 +52,7 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 	alone := s.Gang != nil && s.Gang.IsSinglePod() && !s.Gang.RequiresDomain()
 	for _, b := range m.sorted {
 		hasGPUs := b.milliGPU > 0
-		if b.availability != Free || b.refusedBind || b.nodes.Len() == 0 || !alone && s.excludesBucket(p, b.nodes.At(0)) ||
+		if b.availability != Free || b.refusedBind || b.nodes.Len() == 0 || (!alone && s.excludesBucket(p, b.nodes.At(0))) ||
 			hasGPUs != (fullest.Allocatable.MilliGPU > 0) {
 			continue
 		}

@@ -17,7 +17,7 @@ type ranked struct {
 // update adds a node, or removes it if sign is -1.
 func (r *ranking) update(n *Node, amount, sign int64) {
 	at := r.Search(0, r.Len(), func(o ranked) bool {
-		return o.amount < amount || o.amount == amount && o.node.Name < n.Name
+		return o.amount < amount || (o.amount == amount && o.node.Name < n.Name)
 	})
 	if sign > 0 {
 		r.Insert(at, ranked{amount, n})

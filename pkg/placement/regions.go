@@ -157,7 +157,7 @@ func (p *placer) newGPURegions(d demand, isBuying bool) (regions []region) {
 func (p *placer) gpuDomains(c *snapshot.TopologyConstraint, later growth) (domains []gpuDomain) {
 	add := func(n *snapshot.Node) *gpuDomain {
 		key, isKnown := gpuDomainOf(n, c)
-		if !isKnown && c.Required == 0 || n.Allocatable.MilliGPU == 0 {
+		if (!isKnown && c.Required == 0) || n.Allocatable.MilliGPU == 0 {
 			return &gpuDomain{}
 		}
 		k := slices.IndexFunc(domains, func(o gpuDomain) bool { return o.key == key })

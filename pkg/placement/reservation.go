@@ -40,8 +40,8 @@ func (n *Node) mayBackfill(s *Search, now time.Time) bool {
 	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
 		return false
 	}
-	return g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd) ||
-		r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && r.Gang.OutranksInQueue(g.Gang)
+	return (g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd)) ||
+		(r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && r.Gang.OutranksInQueue(g.Gang))
 }
 
 // Unreserve ends the reservations of some nodes.

@@ -181,7 +181,7 @@ func (m *Model) findSharing(p *snapshot.Pod, s *Search) (*Node, error) {
 	for r := range m.sharing.atLeast(max(1, partOf(p, leastGPUs(p)))) {
 		n, request := candidate{r.node, Free}, p.RequestOn(r.node.Node)
 		if !n.suffices(p, request, false) || n.newHolders(p, request.MilliGPU, false) > 0 || s.excludesBucket(p, r.node) ||
-			best.Node != nil && !n.betterThan(&best, p) {
+			(best.Node != nil && !n.betterThan(&best, p)) {
 			continue
 		}
 		reason, err := m.fits(p, r.node, s, false)

@@ -33,8 +33,8 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 		candidates, removable := candidatesOf(s, g, notWorking)
 		for _, i := range candidates {
 			broken := isBroken(s, g, i)
-			if removable <= 0 && !broken || i.IsGoing() || isRequested(s, i.ID) ||
-				inUse(i.ID) || i.Node != "" && inUse(i.Node) {
+			if (removable <= 0 && !broken) || i.IsGoing() || isRequested(s, i.ID) ||
+				inUse(i.ID) || (i.Node != "" && inUse(i.Node)) {
 				continue
 			}
 			cause, due := removalOf(s, g, i)
@@ -83,8 +83,8 @@ func candidatesOf(
 // isBroken reports whether an instance is no longer expected to become, or to remain, a usable node.
 func isBroken(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) bool {
 	n := s.Node(i.Node)
-	return n != nil && (n.Interruption != "" || DriverFailed(n, s.Now)) ||
-		(n == nil || !n.Usable && !n.Cordoned && !n.Draining) && isOverdue(i, overdueBefore(s, g))
+	return (n != nil && (n.Interruption != "" || DriverFailed(n, s.Now))) ||
+		((n == nil || (!n.Usable && !n.Cordoned && !n.Draining)) && isOverdue(i, overdueBefore(s, g)))
 }
 
 // OrphanTimeout is how long an instance may take to register as a node after its CapacityRequest is gone. It is short because the instance

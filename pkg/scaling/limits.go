@@ -283,7 +283,7 @@ func (l *Limits) windowEnd(queue string, most int) time.Time {
 	}
 	for _, p := range l.snapshot.RecentPurchases {
 		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow ||
-			queue != "" && !slices.Contains(l.pathOf(p.Queue), queue) {
+			(queue != "" && !slices.Contains(l.pathOf(p.Queue), queue)) {
 			continue
 		}
 		recent -= p.Nodes

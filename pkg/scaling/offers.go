@@ -132,7 +132,7 @@ func unlisted(
 // mayBeUnlisted reports whether an instance of a request may exist although the cloud does not list it.
 func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest) bool {
 	return g.ObservationError != "" ||
-		!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay()
+		(!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay())
 }
 
 // Upcoming returns the nodes that are on their way, as they will be once they are usable. This covers booting instances, and requested

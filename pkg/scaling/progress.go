@@ -153,7 +153,7 @@ func latest(a, b time.Time) time.Time {
 
 // earliest returns the earlier of two times. The zero time means never.
 func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b
 	}
 	return a

@@ -177,7 +177,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	for _, c := range p.Nodes.Changes[changes:] {
 		if c.Node != nil {
 			room.Needed[c.Node.Name], room.Needed[c.Node.InstanceID] = true, true
-			room.IsDoubtful = room.IsDoubtful || len(c.Pod.Claims) > 0 && c.Node.MayLackDRADriver
+			room.IsDoubtful = room.IsDoubtful || (len(c.Pod.Claims) > 0 && c.Node.MayLackDRADriver)
 		}
 	}
 	delete(room.Needed, "") // Some nodes have no instance.

@@ -88,7 +88,7 @@ type setback struct {
 // by itself is preferred, because it tells the user the most. After that, the offer wins that would be bought first.
 func (why *setback) noteLimit(limit *ExceededLimit, c *choice, before []boughtNode) {
 	ends := !limit.Until.IsZero()
-	if why.limited == nil || ends && why.Limit.Until.IsZero() || ends != why.Limit.Until.IsZero() && c.rank <= why.limited.rank {
+	if why.limited == nil || (ends && why.Limit.Until.IsZero()) || (ends != why.Limit.Until.IsZero() && c.rank <= why.limited.rank) {
 		why.Limit, why.limited, why.before = limit, c, slices.Clone(before)
 	}
 }
@@ -118,7 +118,7 @@ func (b *buyer) unavailable() *Unavailable {
 	}
 	for k := range b.offers { // If nothing else rules an offer out, it must be in the wrong zone or domain.
 		o := &b.offers[k]
-		if o.Template == nil || why.limited != nil && o.pool() == why.limited.pool() {
+		if o.Template == nil || (why.limited != nil && o.pool() == why.limited.pool()) {
 			continue
 		}
 		if ok, _ := b.mayServe([]*snapshot.Pod{pod}, *o, &placement.Search{}, &Unavailable{}); !ok {
@@ -153,7 +153,7 @@ func (b *buyer) hiddenSetback() *setback {
 	}
 	var found *setback
 	for _, n := range trial.bought {
-		if why := n.overridden; why != nil && (found == nil || found.Limit == nil && why.Limit != nil) {
+		if why := n.overridden; why != nil && (found == nil || (found.Limit == nil && why.Limit != nil)) {
 			found = why
 		}
 	}

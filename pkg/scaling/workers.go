@@ -145,7 +145,7 @@ func (r *resize) surplusDue() (due time.Time) {
 func (r *resize) idleTimes() (times []time.Time) {
 	status := r.gang.Ray.Status
 	if !r.gang.Ray.Opportunistic || status == nil || !status.Fresh ||
-		status.HasPendingDemand && !r.FitsNoPendingDemand || r.Replicas <= r.DesiredReplicas {
+		(status.HasPendingDemand && !r.FitsNoPendingDemand) || r.Replicas <= r.DesiredReplicas {
 		return nil
 	}
 	for _, replica := range replicasOf(r.gang, r.group.Name) {

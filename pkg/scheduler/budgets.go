@@ -161,7 +161,7 @@ func (ac *accounts) setAside(item *queue.Item, found *facts.Result) *facts.Resul
 // because that would waste the nodes that were bought for it and the work that was evicted for it.
 func (ac *accounts) isUnderWay(item *queue.Item, found *facts.Result) bool {
 	g := item.Gang
-	if ac.continuesWork(g, item.Unit) || item.Unit == nil && ac.claimOf(g) <= resumed {
+	if ac.continuesWork(g, item.Unit) || (item.Unit == nil && ac.claimOf(g) <= resumed) {
 		return true
 	}
 	return found.Purchase == nil && (found.Progress != nil || slices.ContainsFunc(found.Placed, func(c snapshot.PlannedChange) bool {

@@ -83,7 +83,7 @@ func priorityOf(g *gang.Info) int32 {
 // An obstacle in the gang's queue may be a mistake that is about to be corrected, so the gang keeps its nodes until the provision timeout.
 // A budget is more often really spent, and must not pay for idle nodes. In that case, the gang keeps them only while they boot.
 func (rq *requests) neverStarts(b *snapshot.CapacityRequest, g *gang.Info, progress scaling.Progress) *facts.Result {
-	if b.Warm || g == nil || g.HasMinimum && len(g.Elastic) == 0 {
+	if b.Warm || g == nil || (g.HasMinimum && len(g.Elastic) == 0) {
 		return nil
 	}
 	if r := rq.rules.refusalOfQueue(g); r != nil {

@@ -31,7 +31,7 @@ const (
 // and single pods are also moved off expensive nodes, regardless of the work that they lose.
 func (fl *fleet) consolidate() {
 	limits := fl.snapshot.Limits
-	isWanted := limits.MinConsolidationPrice > 0 || limits.MovesCheckpointedWork && fl.checkpointing > 0
+	isWanted := limits.MinConsolidationPrice > 0 || (limits.MovesCheckpointedWork && fl.checkpointing > 0)
 	if !isWanted || fl.market == nil || !fl.calm() {
 		return
 	}

@@ -74,9 +74,9 @@ func (rs *reserver) endingGangs() []*gang.Info {
 	}
 	if rs.toEnd == nil || rs.toEndEvicted != rs.victims.Evicted {
 		gangs := rs.byEnd
-		if rs.victims.Evicted > 0 || len(gangs) > 0 && !gangs[0].ExpectedEnd.After(rs.now) {
+		if rs.victims.Evicted > 0 || (len(gangs) > 0 && !gangs[0].ExpectedEnd.After(rs.now)) {
 			gangs = slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool {
-				return rs.victims.OfGang[g.ID] > 0 || !g.ExpectedEnd.After(rs.now) && rs.hasPassed(awaitedUntil(g))
+				return rs.victims.OfGang[g.ID] > 0 || (!g.ExpectedEnd.After(rs.now) && rs.hasPassed(awaitedUntil(g)))
 			})
 		}
 		rs.toEnd, rs.toEndEvicted = gangs, rs.victims.Evicted

@@ -24,7 +24,7 @@ type rules struct {
 func (ru *rules) mayStopWork(item *queue.Item) bool {
 	g := item.Gang
 	// An idle gang does not evict in order to grow, because its victims could take the GPUs back at once.
-	if item.Unit != nil && (g.Ray.NeedsAllPodsToStart || slices.Contains(ru.reclaimable, g)) || !ru.mayEvict(item) {
+	if (item.Unit != nil && (g.Ray.NeedsAllPodsToStart || slices.Contains(ru.reclaimable, g))) || !ru.mayEvict(item) {
 		return false
 	}
 	if ru.awaitsLimitCorrection(item) {
@@ -98,9 +98,9 @@ func (ru *rules) evictsFirst(g *gang.Info) bool {
 		return false
 	}
 	return g.PurchaseAttempts > 0 ||
-		g.HasReservation && slices.ContainsFunc(ru.nodes.Upcoming, func(n *placement.Node) bool {
+		(g.HasReservation && slices.ContainsFunc(ru.nodes.Upcoming, func(n *placement.Node) bool {
 			return ru.isLate(n, delay)
-		})
+		}))
 }
 
 // isLate reports whether a node has been booting for longer than the given delay.

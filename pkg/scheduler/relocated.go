@@ -48,7 +48,7 @@ func (pr *promises) keepForReplacements(r *snapshot.Relocation) {
 }
 
 func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
-	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID && r.Owner != ""
+	return r.Owner == g.ReplacedBy() || (r.Owner == g.RootOwner.UID && r.Owner != "")
 }
 
 // leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
@@ -85,7 +85,7 @@ func (pr *promises) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*sna
 		return nil
 	}
 	blocked := pr.rules.blocked(pr.nextItem(g))
-	if blocked == nil || blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods {
+	if blocked == nil || (blocked.Cause != facts.OldPodsTerminating && blocked.Cause != facts.MissingPods) {
 		return nil
 	}
 	pods, lacking := slices.Clone(g.Missing), maps.Clone(g.NotCreated)

@@ -32,7 +32,7 @@ func (wr *writer) writeStatuses() {
 	for k, g := range wr.ordered {
 		// A warning about an unhealthy GPU has to go when the GPU recovers. Unless that is possible, the old status is not read at all,
 		// because most statuses are not in the processor's cache.
-		if g.Status == nil || wr.hadUnhealthyGPUs && !g.Status.Warning.IsZero() && wr.outcomes[g] == nil {
+		if g.Status == nil || (wr.hadUnhealthyGPUs && !g.Status.Warning.IsZero() && wr.outcomes[g] == nil) {
 			wr.current = g.Gang
 			wr.explainer.SetStatus(wr.outcome(g))
 		}

@@ -185,7 +185,7 @@ func (i *Info) classify(grp *snapshot.Subgroup) {
 	for _, replica := range pending {
 		// If a replica is larger than the gap in a minimum of whole replicas, the gap belongs to another replica whose pods are still being
 		// created. Filling it would make the gang wait for more than it needs.
-		if missing >= len(replica) || missing > 0 && grp.Min%len(replica) != 0 {
+		if missing >= len(replica) || (missing > 0 && grp.Min%len(replica) != 0) {
 			i.Missing = append(i.Missing, replica...)
 			missing -= len(replica)
 		} else {
@@ -197,7 +197,7 @@ func (i *Info) classify(grp *snapshot.Subgroup) {
 
 	switch {
 	case missing <= 0:
-	case grp.Template != nil && !grp.Gated && (i.AwaitsResume || !i.Suspended && !i.Ray.ResumedAt.IsZero()):
+	case grp.Template != nil && !grp.Gated && (i.AwaitsResume || (!i.Suspended && !i.Ray.ResumedAt.IsZero())):
 		// These pods are scheduled before they are created.
 		i.Missing = append(i.Missing, planned(grp, missing)...)
 	default:

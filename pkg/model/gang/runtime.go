@@ -18,7 +18,7 @@ func (i *Info) RuntimeOrGuess() time.Duration { return cmp.Or(i.Runtime, guessed
 // factor of 1.5. Unlike ExpectedRuntime, the result is not a promise, so it must not be relied on as a deadline.
 func LikelyRuntime(g *snapshot.Gang) time.Duration {
 	shortest, longest := slices.Min(g.EarlierRuntimes[:]), slices.Max(g.EarlierRuntimes[:])
-	if shortest <= 0 || longest > shortest+shortest/2 || g.ExpectedRuntime > 0 && !g.EndsByDeadline {
+	if shortest <= 0 || longest > shortest+shortest/2 || (g.ExpectedRuntime > 0 && !g.EndsByDeadline) {
 		return g.ExpectedRuntime
 	}
 	return min(longest, cmp.Or(g.ExpectedRuntime, longest))

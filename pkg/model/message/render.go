@@ -182,6 +182,6 @@ func (spans Spans) String() string {
 
 // Names reports whether the text names an object for which match returns true.
 func (t Text) Names(match func(Object) bool) (found bool) {
-	t.walk(func(_ string, named Object, _ bool) { found = found || named != Object{} && match(named) })
+	t.walk(func(_ string, named Object, _ bool) { found = found || (named != Object{} && match(named)) })
 	return found
 }

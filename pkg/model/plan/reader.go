@@ -38,7 +38,7 @@ func (r *Reader) Sees(o message.Object) bool {
 	case o.Kind == message.QueueKind:
 		return r.Queues || r.queues()[o.Name]
 	case o.Kind == message.NodeKind:
-		return r.Nodes || o.Name != "" && r.nodes()[o.Name]
+		return r.Nodes || (o.Name != "" && r.nodes()[o.Name])
 	}
 	return false
 }

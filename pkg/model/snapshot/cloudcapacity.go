@@ -103,7 +103,7 @@ type CapacityReservation struct {
 // last one.
 func (g *Gang) CanUse(start, drainAt time.Time) bool {
 	return drainAt.IsZero() || g.endsBy(start, drainAt) ||
-		g.CheckpointTime > 0 && start.Add(g.CheckpointTime).Before(drainAt.Add(-g.CheckpointTime))
+		(g.CheckpointTime > 0 && start.Add(g.CheckpointTime).Before(drainAt.Add(-g.CheckpointTime)))
 }
 
 // CheckpointAt returns when the gang has to start saving its work because the node will be drained. It returns zero if no checkpoint is

@@ -27,7 +27,7 @@ func nounOf(g *snapshot.Gang, group string) (one, several string) {
 		return "submitter", "submitters"
 	case group == g.Groups[0].Name:
 		return "head", "heads"
-	case len(g.Groups) == 2 || len(g.Groups) == 3 && g.Group(submitterGroup) != nil:
+	case len(g.Groups) == 2 || (len(g.Groups) == 3 && g.Group(submitterGroup) != nil):
 		return "worker", "workers"
 	}
 	return "worker of group " + group, "workers of group " + group

@@ -23,7 +23,7 @@ func (x *Explainer) detailsOf(o *facts.Outcome, g *gang.Info) *plan.Details {
 		r = o.Next
 	}
 	if r.Nodes == nil || r.Item == nil || r.Holds ||
-		r == &o.Result && r.WaitsForCapacity() && x.placeOf(g) > maxPlaces {
+		(r == &o.Result && r.WaitsForCapacity() && x.placeOf(g) > maxPlaces) {
 		return nil
 	}
 	pod := r.Nodes.Pod

@@ -302,7 +302,7 @@ func addNext(s *plan.Status, sentence message.Text) {
 func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 	excess := l.Used + l.Requested - l.Allowed
 	for _, g := range x.EndingGangs() {
-		if q := x.Queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || l.Quota && !g.NonPreemptible {
+		if q := x.Queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || (l.Quota && !g.NonPreemptible) {
 			continue
 		}
 		excess -= l.Resource.Of(g.Allocated)

@@ -48,7 +48,7 @@ func (x *Explainer) missingClaim(pod *corev1.Pod, r *facts.Result) string {
 		// kube-scheduler's plugins report a missing claim only in these words.
 		notFound := fmt.Sprintf("persistentvolumeclaim %q not found", v.PersistentVolumeClaim.ClaimName)
 		if slices.ContainsFunc(r.Nodes.Obstacles, func(o placement.Obstacle) bool { return o.Text == notFound }) ||
-			r.Unavailable != nil && slices.ContainsFunc(x.refusals(r, nil), func(f scaling.Refusal) bool { return f.Mismatch == notFound }) {
+			(r.Unavailable != nil && slices.ContainsFunc(x.refusals(r, nil), func(f scaling.Refusal) bool { return f.Mismatch == notFound })) {
 			return v.PersistentVolumeClaim.ClaimName
 		}
 	}

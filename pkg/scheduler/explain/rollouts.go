@@ -15,14 +15,14 @@ import (
 // a limit. An update with a surge stops an old replica only after a new one has started, so it may wait for ever.
 func (x *Explainer) addRollout(g *gang.Info, l *queue.Exceeded, s *plan.Status) {
 	kind := g.RootOwner.Kind
-	if l == nil || kind != "Deployment" && kind != "LeaderWorkerSet" {
+	if l == nil || (kind != "Deployment" && kind != "LeaderWorkerSet") {
 		return
 	}
 	own, replacesOthers := l.Requested, false
 	for other := range x.Queues.ByName[g.Queue].Gangs {
 		if used := l.Resource.Of(other.Allocated); used > 0 && other.RootOwner.UID == g.RootOwner.UID {
 			own += used
-			replacesOthers = replacesOthers || !other.Created.After(g.Created) && revisionOf(other) != revisionOf(g)
+			replacesOthers = replacesOthers || (!other.Created.After(g.Created) && revisionOf(other) != revisionOf(g))
 		}
 	}
 	if !replacesOthers || own <= l.Allowed {

@@ -104,7 +104,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		x.addUnusableGPUs(r, &s)
 	}
 	s.ETAIsRetry = r.AwaitsRetry() && s.ETA.Equal(r.ETA)
-	if r.Protected != nil && !r.Holds || place <= maxPlaces {
+	if (r.Protected != nil && !r.Holds) || place <= maxPlaces {
 		s.Message = t.withOthers
 	}
 	if place == 1 {
@@ -199,7 +199,7 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 			amountText(plan.FactGangRequest, "", r.Limit.Resource, r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
 	case r.Terminating:
 		return limitText(r.Limit, false).Then("That includes pods that are terminating")
-	case r.Reason == plan.ExceedsLimit || r.Limit != nil && r.Item == nil:
+	case r.Reason == plan.ExceedsLimit || (r.Limit != nil && r.Item == nil):
 		return limitText(r.Limit, true)
 	case r.Limit != nil:
 		return message.Sentences(limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))

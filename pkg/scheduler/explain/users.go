@@ -27,7 +27,7 @@ type largestUsers [snapshot.NumDimensions][]user
 func (l *largestUsers) add(g *gang.Info, used snapshot.Resources) {
 	for d := range snapshot.NumDimensions {
 		u := user{g, d.Of(used)}
-		if u.used <= 0 || len(l[d]) == maxUsers && u.used < l[d][maxUsers-1].used {
+		if u.used <= 0 || (len(l[d]) == maxUsers && u.used < l[d][maxUsers-1].used) {
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(l[d], u, func(a, b user) int {
@@ -87,7 +87,7 @@ func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 	var uses []message.Text
 	var protections []protection
 	for _, u := range x.usersOf(l.Queue)[l.Resource] {
-		if u.used*10 < l.Used || l.Quota && !u.gang.NonPreemptible { // The quota limits only non-preemptible work.
+		if u.used*10 < l.Used || (l.Quota && !u.gang.NonPreemptible) { // The quota limits only non-preemptible work.
 			continue
 		}
 		name, key := message.Plain("this workload"), ""
