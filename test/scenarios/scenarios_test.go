@@ -29,11 +29,26 @@ var (
 	logTexts = flag.Bool("texts", false, "log the steps and statuses of each scenario as people read them; needs -v")
 )
 
-func TestScenarios(t *testing.T) {
-	paths, err := filepath.Glob("*.txtar")
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("no scenarios: %v", err)
+// scenarioFiles returns the scenarios in the folders of their subjects, and any that have not been filed yet.
+func scenarioFiles(t *testing.T) (paths []string) {
+	t.Helper()
+	for _, pattern := range []string{"*.txtar", "*/*.txtar"} {
+		found, err := filepath.Glob(pattern)
+		if err != nil {
+			t.Fatal(err)
+		}
+		paths = append(paths, found...)
 	}
+	if len(paths) == 0 {
+		t.Fatal("there are no scenarios")
+	}
+	return paths
+}
+
+func scenarioName(path string) string { return strings.TrimSuffix(filepath.Base(path), ".txtar") }
+
+func TestScenarios(t *testing.T) {
+	paths := scenarioFiles(t)
 	var (
 		mu       sync.Mutex
 		finished int
@@ -46,7 +61,7 @@ func TestScenarios(t *testing.T) {
 		}
 	})
 	for _, path := range paths {
-		t.Run(strings.TrimSuffix(path, ".txtar"), func(t *testing.T) {
+		t.Run(scenarioName(path), func(t *testing.T) {
 			t.Parallel()
 			seen := checkScenario(t, path).texts()
 			mu.Lock()

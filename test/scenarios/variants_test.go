@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -58,18 +57,14 @@ func addRootQueue(list string) string {
 
 // TestVariants checks the expect lines of all scenarios, and the invariants, in each variant. The output may differ.
 func TestVariants(t *testing.T) {
-	paths, err := filepath.Glob("*.txtar")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, path := range paths {
+	for _, path := range scenarioFiles(t) {
 		data, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
 		}
 		data = stepTexts.ReplaceAll(data, nil)
 		for variant, retell := range variants {
-			name, text := strings.TrimSuffix(path, ".txtar")+"/"+variant, retell(string(data))
+			name, text := scenarioName(path)+"/"+variant, retell(string(data))
 			if text == string(data) || !strings.Contains(text, "\nexpect") {
 				continue
 			}
