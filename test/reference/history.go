@@ -20,6 +20,8 @@ type history struct {
 	displaced map[string]bool
 	// prepared has the gangs for which nodes were bought or other pods were evicted.
 	prepared map[string]bool
+	// startedWith has the priority with which each gang last started.
+	startedWith map[string]int
 	// held has the gangs for which the previous plan held capacity that they could not use yet.
 	held map[string]bool
 	// reservations has the latest reservation of each gang that still waits for it.
@@ -53,6 +55,7 @@ func (j *Judge) past() *history {
 			hasLostPods: map[string]bool{}, held: map[string]bool{}, reservations: map[string]plan.Reservation{},
 			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
 			succeeded: map[types.UID]*corev1.Pod{}, lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
+			startedWith: map[string]int{},
 		}
 	}
 	return j.history

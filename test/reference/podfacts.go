@@ -38,11 +38,8 @@ func checkGangRequest(s statement) {
 		needs = append(needs, sum(pods).of(s.Resource))
 	}
 	// A running gang whose queue or priority has changed needs room for all of its pods under the new settings.
-	seen := s.world.Decided()
-	for _, a := range seen.Admissions {
-		if s.gang.is(seen.Gang(a.Gang).Ref()) {
-			needs = append(needs, sum(s.gang.running()).of(s.Resource))
-		}
+	if s.awaitsReadmission(s.gang) {
+		needs = append(needs, sum(s.gang.running()).of(s.Resource))
 	}
 	isOneOf(s, s.Amount, needs...)
 }

@@ -37,9 +37,28 @@ func (c *cluster) setPriority(g *gang) {
 	if class := store.Get[*schedulingv1.PriorityClass](c.world.Objects, "", name); class != nil && len(g.running()) == 0 {
 		g.priority = int(class.Value)
 	}
+	if first, hasStarted := c.history.startedWith[g.key()]; hasStarted && first < g.priority && c.awaitsReadmission(g) {
+		g.priority = first
+	}
 	g.preemptible = g.priority < 100
 	if explicit := g.labels[v1alpha1.PreemptibilityLabel]; explicit != "" {
 		g.preemptible = explicit == "preemptible"
+	}
+}
+
+// awaitsReadmission reports whether a running gang has not been granted its current settings. A gang that has started during a slip keeps
+// its low priority for as long as its queue lacks the quota for non-preemptible work.
+func (c *cluster) awaitsReadmission(g *gang) bool {
+	seen := c.world.Decided()
+	return slices.ContainsFunc(seen.Admissions, func(a snapshot.Admission) bool { return g.is(seen.Gang(a.Gang).Ref()) })
+}
+
+// noteStarts remembers the priorities of the gangs that a plan starts.
+func (d *decision) noteStarts() {
+	for _, a := range d.bound {
+		if g := a.pod.role.gang; len(g.running()) == 0 {
+			d.history.startedWith[g.key()] = g.priority
+		}
 	}
 }
 
