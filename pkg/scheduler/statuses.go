@@ -1,6 +1,7 @@
 package scheduler
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -42,6 +43,29 @@ func (wr *writer) writeStatuses() {
 	for _, e := range wr.evictions {
 		e.Gang.Status = nil // The next decision writes a new status, when the result of the eviction is known.
 	}
+}
+
+// forgetSpotChoices drops the statuses of running gangs if the node groups now offer other nodes. A status explains the choice between Spot
+// and on-demand nodes only if both kinds suit the gang.
+func (s *Scheduler) forgetSpotChoices(groups []*snapshot.NodeGroup) {
+	before := s.snapshot.NodeGroups
+	hasSpot := slices.ContainsFunc(before, (*snapshot.NodeGroup).IsSpot) || slices.ContainsFunc(groups, (*snapshot.NodeGroup).IsSpot)
+	if !hasSpot || slices.EqualFunc(before, groups, offerEqualNodes) {
+		return
+	}
+	for _, g := range s.ordered {
+		if g.Settled {
+			g.Status = nil
+		}
+	}
+}
+
+func offerEqualNodes(a, b *snapshot.NodeGroup) bool {
+	x, y := a.Template, b.Template
+	if x == nil || y == nil {
+		return x == y
+	}
+	return a.IsSpot() == b.IsSpot() && x.Class == y.Class && x.Allocatable == y.Allocatable && x.GPUsByClaim == y.GPUsByClaim
 }
 
 // warnOwners makes sure that a gang gets a new status when a warning about its idleness or runtime becomes due. Such a gang has not
