@@ -155,6 +155,9 @@ func (tu *turns) outranks(item *queue.Item, holder *gang.Info) bool {
 	if borrowsGPUs && own.Guarantees(item.Request, branch.Parent) {
 		return true
 	}
+	if heldBy(tu.outcome(holder)).MilliGPU > 0 && tu.preemption.WouldLoseTo(item.Gang, item.Request, other) {
+		return false
+	}
 	_, withinQuota := own.Within(item.Request, branch.Parent)
 	return withinQuota && other.Quota.Exceeded(other.Allocated, item.Request) != snapshot.NumDimensions
 }

@@ -58,7 +58,7 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 	}
 	switch theirs := s.Queues.ByName[v.Gang.Queue]; {
 	case theirs == nil:
-	case v.Request.MilliGPU > 0 && s.wouldLoseTo(theirs):
+	case v.Request.MilliGPU > 0 && s.WouldLoseTo(s.Gang, s.Request, theirs):
 		return false
 	case s.round == onlyBorrowers && !borrows(theirs, contested):
 		s.hasSparedSome = true
@@ -86,17 +86,18 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	return fair && exceeds(other, contested, snapshot.ResourceLimit(other.Keeps)) && !s.hasNewLimit(name, contested)
 }
 
-// wouldLoseTo reports whether the GPU quota of another queue would let its gangs evict the preemptor in turn. They then do not give way
+// WouldLoseTo reports whether the GPU quota of another queue would let its gangs evict a preemptor in turn. They then do not give way
 // for their CPUs or memory, because the two queues would stop each other's work for ever.
-func (s *search) wouldLoseTo(theirs *queue.Queue) bool {
-	own, _ := queue.Branches(s.own, theirs)
+func (c Cluster) WouldLoseTo(g *gang.Info, request snapshot.Resources, theirs *queue.Queue) bool {
+	leaf := c.Queues.ByName[g.Queue]
+	own, _ := queue.Branches(leaf, theirs)
 	switch {
-	case s.Gang.NonPreemptible || theirs.BorrowsGPUs(own.Parent):
+	case g.NonPreemptible || theirs.BorrowsGPUs(own.Parent):
 		return false
-	case s.Request.MilliGPU > 0 || hasGPUs(s.Gang):
-		return own.Allocated.MilliGPU+s.Request.MilliGPU > own.Quota.Of(snapshot.GPU)
+	case request.MilliGPU > 0 || hasGPUs(g):
+		return own.Allocated.MilliGPU+request.MilliGPU > own.Quota.Of(snapshot.GPU)
 	}
-	return !s.own.HasFiniteQuotaFor(s.Request, s.Request, own.Parent)
+	return !leaf.HasFiniteQuotaFor(request, request, own.Parent)
 }
 
 // blocksGuaranteedGPUs reports whether a gang without GPUs has to leave a GPU node, because the preemptor is within its GPU quota.
