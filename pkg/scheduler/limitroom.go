@@ -115,9 +115,11 @@ func (fl *fleet) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scali
 	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
 	if r.Unavailable != nil && fl.queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
 		own, _ := fl.divide(r.Item)
-		if room, ok = fl.trialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); ok {
+		checkpoint := fl.journal.Checkpoint()
+		if room, _ = fl.trialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); len(room.Freed) > 0 {
 			return room, true
 		}
+		fl.journal.Rollback(checkpoint) // Without a termination nothing changes, so its empty nodes would be kept forever.
 	}
 	if !fl.rules.mayStopWork(r.Item) {
 		return room, false
