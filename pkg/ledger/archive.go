@@ -33,7 +33,7 @@ type daySums struct {
 type queueSums struct {
 	cost      []costBelow
 	allocated [24]ResourceTime
-	// lastAncestors are those of the latest entry that has any, which begins at lastStart.
+	// lastAncestors comes from the latest entry that has any, which begins at lastStart.
 	lastAncestors Ancestors
 	lastStart     time.Time
 }

@@ -17,7 +17,7 @@ type Mark int
 // The values are positions in the stored format, so new marks go to the end. A mark is GPU time in the unit of Amount.MilliGPUSeconds,
 // unless its comment says that it is money.
 const (
-	// Marked is all GPU time for which the other marks were recorded. Earlier releases record none, and drop those of the current day.
+	// Marked is all GPU time for which the other marks were recorded. Earlier releases record none, and drop the current day's marks.
 	Marked Mark = iota
 	// Unpriced was on nodes without a price.
 	Unpriced

@@ -107,7 +107,7 @@ func (pr *promises) movable() []promise {
 	return promises
 }
 
-// placeBeforeOthers places an item on free or terminating capacity as if its turn had come before those of the gangs that wait with a
+// placeBeforeOthers places an item on free or terminating capacity as if it had been served before the gangs that wait with a
 // promise. It succeeds only if all of them start as soon as before.
 func (pr *promises) placeBeforeOthers(item *queue.Item) facts.Result {
 	if len(pr.made) == 0 || item.Request.MilliGPU > pr.nodes.GPUsFreeSoon {

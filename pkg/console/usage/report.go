@@ -20,7 +20,7 @@ type Report struct {
 	Rows  []Row   `json:"rows"`
 	Total Amounts `json:"total"`
 	Caveats
-	// Queue and Daily are those of the request.
+	// Queue and Daily are copied from the request.
 	Queue string `json:"queue,omitempty"`
 	Daily bool   `json:"daily,omitempty"`
 }

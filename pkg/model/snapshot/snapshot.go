@@ -53,7 +53,7 @@ type Snapshot struct {
 	// StartEstimates says when waiting gangs start according to the last forecast, or why that is not known.
 	StartEstimates map[GangID]StartEstimate
 
-	// Promises are those of the last plan, sorted by gang. A new leader has none.
+	// Promises has the last plan's promises, sorted by gang. A new leader has none.
 	Promises []Promise `json:"-"`
 	// Relocations holds the pods that were evicted because they fit elsewhere, and that do not run there yet.
 	Relocations []*Relocation
