@@ -44,7 +44,7 @@ type NodeGroup struct {
 	InstanceType string `json:"instanceType,omitempty"`
 
 	// HourlyPrice is the price of one node in dollars per hour. Default: the AWS list price with the provider aws, and
-	// otherwise the on-demand price of instanceType in us-east-1 from capmgr's table of GPU instance types.
+	// otherwise Karpenter's price, or the on-demand price of instanceType in us-east-1 from capmgr's table of GPU instance types.
 	HourlyPrice *Dollars `json:"hourlyPrice,omitempty"`
 
 	// Zone is the value of the label topology.kubernetes.io/zone on the nodes. If the node group has no single zone,
