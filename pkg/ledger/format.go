@@ -62,6 +62,10 @@ func monthName(t time.Time) string { return monthNames[(t.Year()*12+int(t.Month(
 const formatVersion = 1
 
 // document is the content of one object. It is stored as JSON in gzip, whose checksum reveals damage.
+//
+// A release treats a version that it does not know as damage. Since is when the ledger began. The types day, entry, record and Usage
+// describe the nested fields. GPU time is in thousandths of a GPU-second, and cost in millionths of a dollar. The parts of a usage are
+// used, idle, booting, scale_down, spare and lost, in this order. An entry that corrects lost work has a negative amount for used.
 type document struct {
 	Version int       `json:"version"`
 	Since   time.Time `json:"since"`

@@ -38,6 +38,9 @@ func bound(path string) int {
 
 // BenchmarkSoak fails if a leader or a standby is larger after weeks of churn than after its first days, or if the
 // leader is slower.
+//
+// A decision may take up to 1.5 times as long as on the third day, and the heap may grow by up to 4 MiB. No long-lived map or slice may
+// keep growing.
 func BenchmarkSoak(b *testing.B) {
 	young, old := newChurn(b), newChurn(b)
 	old.standbys = []*standby{newStandby(old)}

@@ -54,6 +54,9 @@ func runsWork(n *snapshot.Node) bool {
 
 // deletionNotice returns the interruption that a provider announces by deleting a node, or "" if there is none. A node that
 // capmgr terminates itself is deleted too, but it has the draining taint.
+//
+// The node is billed, and counts against limits, until its drain has ended. Karpenter may add a node of its own in the meantime, because it
+// counts the pods of StatefulSets and LeaderWorkerSets even while they terminate.
 func (b *nodeBuilder) deletionNotice(n *snapshot.Node) string {
 	switch {
 	case n.Object.DeletionTimestamp == nil || n.Draining || !b.Traits(n.Group).DeletesNodesFirst:

@@ -26,7 +26,8 @@ const (
 )
 
 // nodeLosses is keyed by snapshot.Gang.ReplacedBy. A spent budget lets a workload replace what it has lost, but nothing on a pod tells
-// whether it is a successor or additional work.
+// whether it is a successor or additional work. If a node disappears while no manager runs, the successor of a single pod therefore counts
+// as new work, and waits until the budget is raised or the month ends.
 type nodeLosses map[string]NodeLoss
 
 // addTo records what has happened since the previous snapshot, which may be nil.

@@ -57,6 +57,18 @@ func (r *wasteRates) report(judged int64) {
 
 // TestGeneratedClusters lets the reference judge generated clusters. It prints a failing cluster as a scenario file,
 // after making it as small as possible.
+//
+// A gang must start if it has a permitted way, and no priority may be overtaken. Every eviction must be permitted, necessary and
+// sufficient. Limits and budgets must hold, and no permitted purchase may be more than 20% cheaper unless a documented rule prefers the
+// chosen one. No billed node may stay empty without a reason. Gangs are served in turn, so waste across gangs and chains of evictions are
+// only counted.
+//
+// Plans that bind or evict, and a sample of the others, get two more checks. The facts of each status must agree with the objects, except
+// for times and counts of refused launches. A scheduler without shortcuts must also make the same plan. That is not checked if a search has
+// run out of budget, which may happen in at most one plan in twenty.
+//
+// CI judges the first 400 clusters, and fails if one kind of fact never occurs in them. Changing the generator changes the cluster of a
+// seed, so keep a failing cluster as a scenario file.
 func TestGeneratedClusters(t *testing.T) {
 	if *generatedRuns == 0 {
 		t.Skip("-generated.runs is not set: run make test-generated")

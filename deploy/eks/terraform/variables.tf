@@ -35,7 +35,7 @@ variable "volume_size" {
 }
 
 variable "fast_image_pull" {
-  description = "Pull and unpack the layers of images in parallel, and raise the throughput of the root volume to 600 MiB/s for that."
+  description = "Pull and unpack the layers of images in parallel, and raise the throughput of the root volume to 600 MiB/s for that. The feature is experimental in EKS, and the volume costs more."
   type        = bool
   default     = false
 }
