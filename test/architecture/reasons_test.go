@@ -19,20 +19,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// These are the titles of the sections in docs/use/troubleshooting.md that list reasons.
+// These are the titles of the sections of the manual that list reasons.
 const (
 	workloadSection = "Reasons in the status of a workload"
 	purchaseSection = "Reasons in the status of a node purchase"
 	eventSection    = "Events that capmgr records"
 )
 
-// readReasons returns the reasons in each section of docs/use/troubleshooting.md, by its title. A reason is a heading or the first
-// cell of a row. The tests in test/scenarios check the examples on that page.
+// readReasons returns the reasons in each of these sections, by its title. A reason is a heading or the first cell of a row. The tests in
+// test/scenarios check the examples of statuses.
 func readReasons(t *testing.T) map[string][]string {
 	t.Helper()
-	text, err := os.ReadFile("../../docs/use/troubleshooting.md")
-	if err != nil {
-		t.Fatal(err)
+	var text []byte
+	for _, name := range []string{"docs/use/troubleshooting.md", "docs/reference/events.md"} {
+		page, err := os.ReadFile("../../" + name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		text = append(text, page...)
 	}
 	entry := regexp.MustCompile("^(?:### |\\| )`([A-Za-z]+)`")
 	sections, current := map[string][]string{}, ""
@@ -45,13 +49,13 @@ func readReasons(t *testing.T) map[string][]string {
 	}
 	for _, title := range []string{workloadSection, purchaseSection, eventSection} {
 		if sections[title] == nil {
-			t.Fatalf("docs/use/troubleshooting.md has no section %q", title)
+			t.Fatalf("the manual has no section %q", title)
 		}
 	}
 	return sections
 }
 
-// TestReasonsAreDocumented compares the reasons in the code with those in docs/use/troubleshooting.md, and their order.
+// TestReasonsAreDocumented compares the reasons in the code with those in the manual, and their order.
 func TestReasonsAreDocumented(t *testing.T) {
 	packages := listPackages(t)
 	var reasons []string
