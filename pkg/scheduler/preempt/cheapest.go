@@ -21,34 +21,73 @@ func (s *search) candidates(q *queueVictims) []*Victim {
 }
 
 // cheapest returns the accepted victim that costs least, or nil if there is none. accept has to check the right to evict it.
-func (s *search) cheapest(accept func(*Victim) bool) (best *Victim) {
-	var least cost
+func (s *search) cheapest(accept func(*Victim) bool) *Victim {
 	isEntitled := s.isEntitled()
+	mayGiveWay := func(q *queueVictims) bool { return isEntitled || !s.needsShareFor(q) || q.unused > 0 }
+	first, bound := s.cheapestQueue(mayGiveWay)
+	if first == nil {
+		return nil
+	}
+	var best pricedVictim
+	s.findCheaper(&best, first, accept)
+	if best.victim != nil && best.cost == bound { // This saves checking a victim in each queue.
+		return best.victim
+	}
 	for _, q := range s.index.queues {
-		needsShare := !s.moves() && q.name != s.Gang.Queue
-		if needsShare && !isEntitled && q.unused == 0 {
+		if q != first && mayGiveWay(q) {
+			s.findCheaper(&best, q, accept)
+		}
+	}
+	return best.victim
+}
+
+// needsShareFor reports whether the work of a queue gives way only for a quota or a fair share.
+func (s *search) needsShareFor(q *queueVictims) bool { return !s.moves() && q.name != s.Gang.Queue }
+
+// cheapestQueue returns the chosen queue with the cheapest candidate, and the least that this candidate costs.
+func (s *search) cheapestQueue(chosen func(*queueVictims) bool) (cheapest *queueVictims, least cost) {
+	for _, q := range s.index.queues {
+		if !chosen(q) {
 			continue
 		}
-		for _, v := range s.candidates(q) {
-			if bound := s.leastCostOf(v, q); best != nil && bound.compare(&least) >= 0 {
-				break
-			}
-			s.Nodes.Evaluated++
-			if needsShare && !v.IsUnused() {
-				if !s.mayReclaimAny(q) {
-					s.noteRefusal(v)
-					break
-				}
-				needsShare = false
-			}
-			if v = s.remaining(v); v != nil && accept(v) {
-				if c := s.costOf(v); best == nil || c.compare(&least) < 0 {
-					best, least = v, c
-				}
+		if candidates := s.candidates(q); len(candidates) > 0 {
+			if bound := s.boundOf(candidates[0], q); cheapest == nil || bound.compare(&least) < 0 {
+				cheapest, least = q, bound
 			}
 		}
 	}
-	return best
+	return cheapest, least
+}
+
+// boundOf returns what a candidate costs the preemptor if it breaks no budget. Sorting its queue has already filled in the lost work.
+func (s *search) boundOf(v *Victim, q *queueVictims) cost {
+	c := v.cost
+	c[priority] = s.priorityOf(v, q)
+	return c
+}
+
+// findCheaper replaces the best victim so far if a queue has an accepted one that costs less.
+func (s *search) findCheaper(best *pricedVictim, q *queueVictims, accept func(*Victim) bool) {
+	isCheaper := func(c cost) bool { return best.victim == nil || c.compare(&best.cost) < 0 }
+	needsShare := s.needsShareFor(q)
+	for _, v := range s.candidates(q) {
+		if !isCheaper(s.boundOf(v, q)) {
+			return
+		}
+		s.Nodes.Evaluated++
+		if needsShare && !v.IsUnused() {
+			if !s.mayReclaimAny(q) {
+				s.noteRefusal(v)
+				return
+			}
+			needsShare = false
+		}
+		if v = s.remaining(v); v != nil && accept(v) {
+			if c := s.costOf(v); isCheaper(c) {
+				*best = pricedVictim{v, c}
+			}
+		}
+	}
 }
 
 // cheapVictims yields victims that make room for a pod by themselves, the cheapest first. Sets of smaller victims come before them if they

@@ -110,17 +110,11 @@ func (c *cost) setWork(v *Victim, now time.Time) {
 	c[gpuWork], c[cpuWork] = seconds*v.Request.MilliGPU, seconds*v.Request.MilliCPU
 }
 
-// leastCostOf returns what a victim of a queue costs the preemptor if it breaks no budget.
-func (s *search) leastCostOf(v *Victim, q *queueVictims) cost {
-	c := v.cost
-	c.setWork(v, s.Now)
-	c[priority] = s.priorityOf(v, q)
-	return c
-}
-
 // costOf returns what a victim costs the preemptor.
 func (s *search) costOf(v *Victim) cost {
-	c := s.leastCostOf(v, s.index.byQueue[v.Gang.Queue])
+	c := v.cost
+	c.setWork(v, s.Now)
+	c[priority] = s.priorityOf(v, s.index.byQueue[v.Gang.Queue])
 	if !s.keepsBudgets && s.index.breaksBudget(v) {
 		c[brokenBudgets] = 1
 	}

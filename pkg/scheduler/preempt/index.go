@@ -160,11 +160,16 @@ func (x *Index) outranksAny(g *gang.Info) bool {
 func (x *Index) candidates(q *queueVictims, now time.Time) []*Victim {
 	q.sort(now)
 	gone := q.gone
-	for gone < len(q.victims) && x.remaining(q.victims[gone]) == nil {
+	for gone < len(q.victims) && x.isGone(q.victims[gone]) {
 		gone++
 	}
 	x.setGone(q, gone)
 	return q.victims[gone:]
+}
+
+// isGone reports whether the decision evicts all pods of a victim.
+func (x *Index) isGone(v *Victim) bool {
+	return !slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return !x.evicted[p] })
 }
 
 func (x *Index) setGone(q *queueVictims, n int) {
@@ -178,17 +183,13 @@ func (x *Index) setGone(q *queueVictims, n int) {
 // remaining returns the part of a victim that is not evicted yet, or nil if nothing is left. A part remains when a whole gang is
 // considered after some of its elastic replicas were evicted.
 func (x *Index) remaining(v *Victim) *Victim {
-	switch x.OfGang[v.Gang.ID] {
-	case 0:
+	switch evicted := x.OfGang[v.Gang.ID]; {
+	case evicted == 0, !slices.ContainsFunc(v.Pods, x.IsEvicted):
 		return v
-	case len(v.Gang.Running):
+	case evicted == len(v.Gang.Running), x.isGone(v):
 		return nil
 	}
-	pods := slices.DeleteFunc(slices.Clone(v.Pods), x.IsEvicted)
-	if len(pods) == 0 {
-		return nil
-	}
-	rest := newVictim(v.Gang, pods, v.Whole)
+	rest := newVictim(v.Gang, slices.DeleteFunc(slices.Clone(v.Pods), x.IsEvicted), v.Whole)
 	rest.cost[queuePriority] = v.cost[queuePriority]
 	if v.Idle {
 		return rest.asIdle()
