@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
@@ -26,7 +25,7 @@ const (
 // claimOf returns the strongest claim that a gang has.
 func (d *decision) claimOf(g *gang.Info) claim {
 	switch {
-	case slices.ContainsFunc(d.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(g, r) }):
+	case d.replacements[g]:
 		return relocated
 	case !g.VictimsEvictedAt.IsZero():
 		return vacated

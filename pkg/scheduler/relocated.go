@@ -47,6 +47,25 @@ func (pr *promises) keepForReplacements(r *snapshot.Relocation) {
 	pr.renew(g, pods)
 }
 
+// findReplacements returns the gangs that take the place of moved pods. Each replica of a Deployment is a gang, and any number of them may
+// be waiting, so only one counts for each replica that was moved.
+func (s *Scheduler) findReplacements() map[*gang.Info]bool {
+	found := map[*gang.Info]bool{}
+	for _, r := range s.snapshot.Relocations {
+		unreplaced := r.Unreplaced()
+		for _, g := range s.ordered {
+			switch {
+			case found[g] || !belongsTo(g, r):
+			case g.Kind != "Pod":
+				found[g] = true
+			case len(unreplaced) > 0 && len(g.Missing) > 0 && !g.Deleted:
+				found[g], unreplaced = true, unreplaced[1:]
+			}
+		}
+	}
+	return found
+}
+
 func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || (r.Owner == g.RootOwner.UID && r.Owner != "")
 }

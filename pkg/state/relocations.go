@@ -71,7 +71,7 @@ func (all *relocations) addTo(snap *snapshot.Snapshot) {
 	})
 }
 
-// replacements counts the pods that the same owner has created since the relocation. The running ones are counted by subgroup.
+// replacements counts the owner's pods that take the place of the moved ones. The running ones are counted by subgroup.
 func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]int, pending int) {
 	running = map[string]int{}
 	for _, g := range gangs {
@@ -79,8 +79,10 @@ func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]in
 			continue
 		}
 		for _, p := range g.Members {
+			isNew := !p.Created.Before(r.at.Truncate(time.Second)) // The API server stores whole seconds.
+			isReplacement := isNew || (g.Kind == "Pod" && r.isTakenBy(p))
 			switch {
-			case p.Terminating || p.Created.Before(r.at.Truncate(time.Second)): // The API server stores whole seconds.
+			case p.Terminating || !isReplacement:
 			case p.Node == "":
 				pending++
 			default:
@@ -89,4 +91,10 @@ func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]in
 		}
 	}
 	return running, pending
+}
+
+// isTakenBy reports whether a replica that was already waiting has started at a destination. It is as good as the one that was moved.
+func (r *relocation) isTakenBy(p *snapshot.Pod) bool {
+	isThere := slices.ContainsFunc(r.Destinations, func(at snapshot.Place) bool { return at.Node.Name == p.Node })
+	return isThere && (p.Started.IsZero() || !p.Started.Before(r.at.Truncate(time.Second)))
 }
