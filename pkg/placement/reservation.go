@@ -15,6 +15,8 @@ type Reservation struct {
 	LatestEnd time.Time          // Work that ends by then may use the capacity.
 	LeftOver  snapshot.Resources // This is the part of the node that the gang does not need.
 	Preempts  bool               // The gang can evict lower-priority work of its queue at any time.
+
+	openTo *gang.Info // See OpenReservation.
 }
 
 // isOpenTo reports whether a pod may use the node despite its reservation.
@@ -35,13 +37,25 @@ func (m *Model) useLeftOver(request snapshot.Resources, n *Node, s *Search) {
 func (n *Node) mayBackfill(s *Search, now time.Time) bool {
 	r, g := n.Reservation, s.Gang
 	switch {
-	case g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang):
+	case g != nil && (g.ID == r.Gang.ID || g.RestartOf == r.Gang || g == r.openTo):
 		return true
 	case g == nil || s.UpTo == Purchased: // Work that buys nodes starts only when they have booted.
 		return false
 	}
 	return (g.ExpectedRuntime > 0 && !now.Add(g.ExpectedRuntime).After(r.LatestEnd)) ||
 		(r.Preempts && !g.NonPreemptible && g.Queue == r.Gang.Queue && r.Gang.OutranksInQueue(g.Gang))
+}
+
+// OpenReservation lets one other gang use the reserved capacity of a node, which stays closed to the rest.
+func (m *Model) OpenReservation(node string, g *gang.Info) {
+	n := m.ByName[node]
+	if n == nil || n.Reservation == nil {
+		return
+	}
+	r, before, version := n.Reservation, n.Reservation.openTo, m.version
+	m.latest++ // Pods that did not fit may fit now.
+	r.openTo, m.version = g, m.latest
+	m.journal.Record(func() { r.openTo, m.version = before, version })
 }
 
 // Unreserve ends the reservations of some nodes.

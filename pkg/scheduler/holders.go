@@ -19,11 +19,12 @@ import (
 func (tu *turns) isHolder(c claim, o *facts.Outcome) bool {
 	isAboutToStart := len(o.Running) == 0 && o.Result.Holds && o.Result.Reason != plan.WaitingForNodes
 	if isAboutToStart && (c == planned || c == vacated) {
-		q := tu.queues.Of(o.Queue)
-		return q.MinRuntime == 0 && q.ReserveAfter == 0
+		return !guaranteesStart(tu.queues.Of(o.Queue))
 	}
 	return (c < purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o)
 }
+
+func guaranteesStart(q *queue.Queue) bool { return q.MinRuntime > 0 || q.ReserveAfter > 0 }
 
 // onlyHolds reports whether a running gang can do without the capacity that it has got, at least for now. That is true of capacity for
 // elastic units, and for expected pods.
@@ -42,11 +43,14 @@ func onlyAwaitsAutoscaler(o *facts.Outcome) bool {
 func (tu *turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
 	checkpoint := tu.journal.Checkpoint()
 	first := tu.chooser.schedule(item)
-	holders := tu.holdersInTheWay(item, &first)
-	if len(holders) == 0 {
+	holders, reserved := tu.holdersInTheWay(item, &first), tu.reservedInTheWay(item, &first)
+	if len(holders) == 0 && len(reserved) == 0 {
 		return first, nil
 	}
 	tu.journal.Rollback(checkpoint)
+	for _, node := range reserved { // The next decision plans these reservations again.
+		tu.nodes.OpenReservation(node, item.Gang)
+	}
 	for _, h := range holders {
 		tu.giveWay(h)
 	}
@@ -83,8 +87,7 @@ func (tu *turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 			holders = append(holders, o)
 		}
 	}
-	waits := !r.Holds && r.WaitsForCapacity()
-	if len(tu.holders) == 0 || item.Unit != nil || (!waits && r.Victims == nil) {
+	if len(tu.holders) == 0 || !mayTakeHeld(item, r) {
 		return holders
 	}
 	mayTakeAny := tu.rules.mayStopWork(item)
@@ -94,6 +97,37 @@ func (tu *turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 		}
 	}
 	return holders
+}
+
+// mayTakeHeld reports whether an item is a minimum that would otherwise wait or evict.
+func mayTakeHeld(item *queue.Item, r *facts.Result) bool {
+	waits := !r.Holds && r.WaitsForCapacity()
+	return item.Unit == nil && (waits || r.Victims != nil)
+}
+
+// reservedInTheWay returns the nodes that are reserved for gangs which an item could evict as soon as they have started.
+func (tu *turns) reservedInTheWay(item *queue.Item, r *facts.Result) (nodes []string) {
+	if len(tu.reserver.yielding) == 0 || !mayTakeHeld(item, r) || !tu.rules.mayStopWork(item) {
+		return nil
+	}
+	g, own := item.Gang, tu.queues.Of(item.Gang.Queue)
+	hasQuota := item.Request.MilliGPU > 0 && !g.LacksQuota && own.Guarantees(item.Request, own.Parent)
+	for _, h := range tu.reserver.yielding {
+		hasPriority := g.OutranksInQueue(h.Gang) && h.Queue == g.Queue
+		if hasPriority || (hasQuota && h.Queue != g.Queue && tu.wouldReclaim(item, h.Info)) {
+			nodes = append(nodes, h.Reservation.Nodes...)
+		}
+	}
+	return nodes
+}
+
+// wouldReclaim reports whether the GPU quota of an item would let it evict a waiting gang of another queue right after its start.
+func (tu *turns) wouldReclaim(item *queue.Item, g *gang.Info) bool {
+	own, other := tu.queues.ByName[item.Gang.Queue], tu.queues.ByName[g.Queue]
+	branch, rival := queue.Branches(own, other)
+	gpus := g.MissingRequest.MilliGPU
+	wouldBorrow := gpus > 0 && rival.Allocated.MilliGPU+gpus > rival.Quota.Of(snapshot.GPU)
+	return wouldBorrow && own.Guarantees(item.Request, branch.Parent) && preempt.ReclaimMinRuntime(own, other) == 0
 }
 
 // canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
