@@ -82,7 +82,7 @@ func (rc *recovery) regainMinimum(o *facts.Outcome) bool {
 
 // lacksCapacity reports whether nothing but capacity keeps a gang from getting its missing pods.
 func lacksCapacity(o *facts.Outcome) bool {
-	return o.Result.Cause == 0 && !o.Result.Provisional && o.Result.Reason != plan.BackingOff
+	return len(o.NotCreated) == 0 && o.Result.Cause == 0 && !o.Result.Provisional && o.Result.Reason != plan.BackingOff
 }
 
 // podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten
