@@ -90,7 +90,7 @@ func (x *Explainer) SetEquivalent(o *facts.Outcome, items []*queue.Item) {
 	shared := plan.Status{} // All gangs that are not told their place get this status.
 	for _, item := range items {
 		g := item.Gang
-		if x.Outcomes[g] != nil {
+		if own := x.Outcomes[g]; own != nil && own.Result.Reason != "" { // A claim that has failed leaves no result.
 			continue
 		}
 		status := shared
