@@ -160,7 +160,8 @@ func (e *queueExplanation) addMistakes(q *queuev2.Queue, queues map[string]*queu
 			e.Notes = append(e.Notes, "The queue is above its limit: "+c.Message)
 		}
 	}
-	for _, conflict := range []*lint.QuotaConflict{lint.CheckQuota(q, queues), lint.CheckChildren(q, queues)} {
+	quotas := lint.QuotasOf(queues)
+	for _, conflict := range []*lint.QuotaConflict{quotas.Check(q.Name), quotas.CheckChildren(q.Name)} {
 		if conflict != nil {
 			e.Notes = append(e.Notes, message.Plain(conflict.String()).Capitalized().String())
 		}

@@ -231,7 +231,9 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	var others map[string]*queuev2.Queue
 	if all := (&queuev2.QueueList{}); o.parent != "" && c.List(cmd.Context(), all) == nil {
 		others = lint.ByName(all)
-		if conflict := lint.CheckQuota(o.queue(), others); conflict != nil {
+		queues := lint.ByName(all)
+		queues[o.name] = o.queue() // A dry run has not created it.
+		if conflict := lint.QuotasOf(queues).Check(o.name); conflict != nil {
 			cli.Warn(cmd, fmt.Sprintf("queue %s: %s", o.name, conflict))
 		}
 	}

@@ -14,6 +14,7 @@ import (
 // MistakesInQueues finds what the API server accepts in a Queue although it cannot work as intended.
 func MistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 	oversubscribed, names := map[string]bool{}, slices.Sorted(maps.Keys(queues))
+	quotas := lint.QuotasOf(queues)
 	for _, name := range names {
 		q := queues[name]
 		add := func(severity Severity, message, remedy string) {
@@ -34,7 +35,7 @@ func MistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 		for _, warning := range lint.QueueKeys(q) {
 			add(Warning, warning, "kubectl edit queue "+name)
 		}
-		switch c := lint.CheckQuota(q, queues); {
+		switch c := quotas.Check(name); {
 		case c == nil:
 		case !c.IsSum:
 			add(Warning, c.String(), "Lower its quota, or raise the limit of queue "+c.Ancestor)

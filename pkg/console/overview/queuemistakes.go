@@ -2,6 +2,7 @@ package overview
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
 // queueMistake is the prefix of the IDs of the problems in this file.
@@ -18,13 +20,12 @@ const queueMistake = "queue-mistake/"
 // findQueueMistakes reports what is wrong with the definition of a queue, even if no workload waits because of it yet.
 // It must run after the gangs have been checked.
 func (f *finder) findQueueMistakes() {
-	f.checkSumsOfQuotas()
+	f.checkQuotas()
 	for _, q := range f.Snapshot.Queues {
 		f.checkQueueSpec(q)
 		f.checkLimitAnnotation(q, v1alpha1.ScalingAnnotation, q.Scaling)
 		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
 		f.checkHourlyLimit(q)
-		f.checkQuota(q)
 		f.checkAboveLimit(q)
 		for _, warning := range q.Warnings {
 			f.add(queueMistake+"key/"+q.Name+"/"+warning, finding{
@@ -97,47 +98,45 @@ func (f *finder) checkAboveLimit(q *snapshot.Queue) {
 	}
 }
 
-// checkQuota reports a quota that the queue can never get because it exceeds an ancestor's limit.
-func (f *finder) checkQuota(q *snapshot.Queue) {
-	quota := q.Quota.MilliGPU
-	if quota == snapshot.Unlimited || q.Invalid != "" {
-		return
-	}
-	for ancestor := range f.Snapshot.Ancestry(q.Parent) {
-		if limit := ancestor.Limit.MilliGPU; limit != snapshot.Unlimited && limit < quota {
+// checkQuotas reports the quotas for which the limit of an ancestor is too low. If only the sum of several quotas is too large, that can be
+// intentional and need not keep any workload waiting, so it is only a warning.
+func (f *finder) checkQuotas() {
+	quotas, isReported := quotasOf(f.Snapshot), map[string]bool{}
+	format := func(gpus float64) string { return snapshot.FormatGPUs(int64(math.Round(gpus * 1000))) }
+	for _, q := range f.Snapshot.Queues {
+		if c := quotas.Check(q.Name); c != nil && !c.IsSum {
+			isReported[c.Ancestor] = true
 			f.add(queueMistake+"quota/"+q.Name, finding{
 				Class: KeepsWaiting,
-				Cause: message.Format("%s cannot get its quota of %s", message.Queue(q.Name).Capitalized(), snapshot.FormatGPUs(quota)),
+				Cause: message.Format("%s cannot get its quota of %s", message.Queue(q.Name).Capitalized(), format(c.Quota)),
 				Help: message.Format("Lower the quota, or raise the limit of %s, which is %s",
-					message.Queue(ancestor.Name), snapshot.FormatGPUs(limit)).Optional(),
+					message.Queue(c.Ancestor), format(c.Limit)).Optional(),
 				Command: editQueue(q.Name),
 			})
-			return
+		}
+	}
+	for _, q := range f.Snapshot.Queues {
+		if c := quotas.CheckChildren(q.Name); c != nil && !isReported[q.Name] {
+			f.add(queueMistake+"children/"+c.Ancestor, finding{
+				Class: Wastes,
+				Cause: message.Format("The children of %s cannot all get their quota at once", message.Queue(c.Ancestor)),
+				Help: message.Format("Lower their quotas, or raise the limit of %s from %s to %s",
+					message.Queue(c.Ancestor), format(c.Limit), format(c.Quota)).Optional(),
+				Command: editQueue(c.Ancestor),
+			})
 		}
 	}
 }
 
-// checkSumsOfQuotas reports each queue whose limit is below the sum of its children's quotas. This can be intentional and need not keep
-// any workload waiting, so it is only a warning. A child whose quota alone is too large is left to checkQuota.
-func (f *finder) checkSumsOfQuotas() {
-	sums := map[*snapshot.Queue]int64{}
-	for _, q := range f.Snapshot.Queues {
-		parent, quota := f.Snapshot.Queue(q.Parent), q.Quota.MilliGPU
-		if parent != nil && q.Invalid == "" && quota != snapshot.Unlimited && quota <= parent.Limit.MilliGPU {
-			sums[parent] += quota
+// quotasOf leaves out the invalid queues, which are reported anyway.
+func quotasOf(s *snapshot.Snapshot) lint.Quotas {
+	queues := make(map[string]lint.QueueGPUs, len(s.Queues))
+	for _, q := range s.Queues {
+		if q.Invalid == "" {
+			queues[q.Name] = lint.QueueGPUs{Parent: q.Parent, Quota: float64(q.Quota.MilliGPU) / 1000, Limit: float64(q.Limit.MilliGPU) / 1000}
 		}
 	}
-	for parent, sum := range sums {
-		if limit := parent.Limit.MilliGPU; limit != snapshot.Unlimited && sum > limit {
-			f.add(queueMistake+"children/"+parent.Name, finding{
-				Class: Wastes,
-				Cause: message.Format("The children of %s cannot all get their quota at once", message.Queue(parent.Name)),
-				Help: message.Format("Lower their quotas, or raise the limit of %s from %s to %s",
-					message.Queue(parent.Name), snapshot.FormatGPUs(limit), snapshot.FormatGPUs(sum)).Optional(),
-				Command: editQueue(parent.Name),
-			})
-		}
-	}
+	return lint.NewQuotas(queues)
 }
 
 // addQueueMistake adds a problem, and moves to it the gangs in the queue's subtree whose wait the mistake explains. These gangs

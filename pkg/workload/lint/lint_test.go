@@ -153,7 +153,7 @@ func TestCheckQuota(t *testing.T) {
 		"nlp":  {Ancestor: "research", Limit: 12, Quota: 16, IsSum: true},
 		"chat": {Ancestor: "company", Limit: 20, Quota: 100},
 	} {
-		if got := CheckQuota(queues[name], queues); got == nil && want.Ancestor != "" || got != nil && *got != want {
+		if got := QuotasOf(queues).Check(name); got == nil && want.Ancestor != "" || got != nil && *got != want {
 			t.Errorf("%s: got %v, want %+v", name, got, want)
 		}
 	}

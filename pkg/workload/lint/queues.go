@@ -46,45 +46,65 @@ func (c *QuotaConflict) String() string {
 	return fmt.Sprintf("its quota of %g GPUs cannot be guaranteed, because its ancestor %s has a limit of %g", c.Quota, c.Ancestor, c.Limit)
 }
 
-// CheckQuota returns why a queue may not get its GPU quota, or nil if its ancestors can honor it. The map has the queues by name, and
-// may lack some.
-func CheckQuota(q *queuev2.Queue, queues map[string]*queuev2.Queue) *QuotaConflict {
-	quota, parent := gpusOf(q).Quota, queues[q.Spec.ParentQueue]
-	if quota <= 0 || parent == nil {
+// QueueGPUs has what the check of quotas needs to know about a queue. A negative amount is unlimited.
+type QueueGPUs struct {
+	Parent       string
+	Quota, Limit float64
+}
+
+// Quotas checks whether the limits in a tree of queues leave room for the GPU quotas below them.
+type Quotas struct {
+	queues     map[string]QueueGPUs
+	ofChildren map[string]float64
+}
+
+// NewQuotas takes the queues by name. Some ancestors may be missing.
+func NewQuotas(queues map[string]QueueGPUs) Quotas {
+	sums := map[string]float64{}
+	for _, q := range queues {
+		sums[q.Parent] += max(0, q.Quota)
+	}
+	return Quotas{queues, sums}
+}
+
+// QuotasOf is NewQuotas for Queue objects.
+func QuotasOf(objects map[string]*queuev2.Queue) Quotas {
+	queues := make(map[string]QueueGPUs, len(objects))
+	for name, q := range objects {
+		gpus := ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU
+		queues[name] = QueueGPUs{q.Spec.ParentQueue, gpus.Quota, gpus.Limit}
+	}
+	return NewQuotas(queues)
+}
+
+// Check returns why a queue may not get its GPU quota, or nil if its ancestors can honor it.
+func (t Quotas) Check(name string) *QuotaConflict {
+	q := t.queues[name]
+	if q.Quota <= 0 {
 		return nil
 	}
-	seen := map[string]bool{q.Name: true} // The parents may form a cycle.
-	for a := parent; a != nil && !seen[a.Name]; a = queues[a.Spec.ParentQueue] {
-		seen[a.Name] = true
-		if limit := gpusOf(a).Limit; limit != queuev2.Unlimited && quota > limit {
-			return &QuotaConflict{Ancestor: a.Name, Limit: limit, Quota: quota}
+	seen := map[string]bool{name: true} // The parents may form a cycle.
+	for ancestor := q.Parent; !seen[ancestor]; ancestor = t.queues[ancestor].Parent {
+		seen[ancestor] = true
+		if t.exceedsLimit(ancestor, q.Quota) {
+			return &QuotaConflict{Ancestor: ancestor, Limit: t.queues[ancestor].Limit, Quota: q.Quota}
 		}
 	}
-	return checkSum(parent, q.Name, quota, queues)
+	return t.CheckChildren(q.Parent)
 }
 
 // CheckChildren returns a conflict if the GPU quotas of a queue's children add up to more than its limit, and nil otherwise.
-func CheckChildren(parent *queuev2.Queue, queues map[string]*queuev2.Queue) *QuotaConflict {
-	return checkSum(parent, "", 0, queues)
-}
-
-// checkSum compares the quotas of a queue's children with its limit. The quota of the child with the given name is passed separately,
-// because that child may not have been created yet.
-func checkSum(parent *queuev2.Queue, name string, quota float64, queues map[string]*queuev2.Queue) *QuotaConflict {
-	for _, child := range queues {
-		if child.Spec.ParentQueue == parent.Name && child.Name != name {
-			quota += max(0, gpusOf(child).Quota)
-		}
-	}
-	const tolerance = 1e-6 // The sum of fractions is not exact.
-	if limit := gpusOf(parent).Limit; limit != queuev2.Unlimited && quota > limit+tolerance {
-		return &QuotaConflict{Ancestor: parent.Name, Limit: limit, Quota: quota, IsSum: true}
+func (t Quotas) CheckChildren(name string) *QuotaConflict {
+	if sum := t.ofChildren[name]; t.exceedsLimit(name, sum) {
+		return &QuotaConflict{Ancestor: name, Limit: t.queues[name].Limit, Quota: sum, IsSum: true}
 	}
 	return nil
 }
 
-func gpusOf(q *queuev2.Queue) queuev2.QueueResource {
-	return ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU
+func (t Quotas) exceedsLimit(name string, gpus float64) bool {
+	const tolerance = 1e-6 // The sum of fractions is not exact.
+	q, exists := t.queues[name]
+	return exists && q.Limit >= 0 && gpus > q.Limit+tolerance
 }
 
 // ByName indexes a list of queues.
