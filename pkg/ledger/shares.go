@@ -193,6 +193,9 @@ func ownerOfGang(g *snapshot.Gang) owner {
 
 // WorkloadOf returns the workload that a gang is charged to. Several gangs may have the same one, as the pods of a Job do.
 func WorkloadOf(g *snapshot.Gang) snapshot.ObjectRef {
+	if g.PodOwner.Kind == "RayJob" { // The pod itself names only the RayCluster of an earlier attempt.
+		return g.PodOwner
+	}
 	hasOnlyController := g.RootOwner == snapshot.ObjectRef{} && g.Controller != ""
 	if hasOnlyController && len(g.Members) > 0 && g.Members[0].Object != nil {
 		return workloadOfPod(g.Members[0])

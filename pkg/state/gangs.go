@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -125,7 +126,7 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 			// still uses the quota of its queue until it is deleted, so it gets a gang of its own.
 			if p.Node != "" && ray.Queue(cached.object.Labels) != "" {
 				g := b.podGang(p, nil)
-				g.Deleted = true
+				g.Deleted, g.PodOwner = true, b.formerOwner(cached.object, root)
 				gangs = append(gangs, g)
 			}
 		default:
@@ -143,6 +144,18 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		}
 	}
 	return append(gangs, b.gangsOfRoot(root, cluster, members, elsewhere)...)
+}
+
+// formerOwner returns the workload that has left a Ray pod behind. That is its RayJob if the cache has it, and otherwise its RayCluster.
+func (b *gangBuilder) formerOwner(p *corev1.Pod, root types.UID) snapshot.ObjectRef {
+	if job := b.ray.jobs[root]; job != nil && job.Namespace == p.Namespace {
+		return rayRef("RayJob", job)
+	}
+	ref := metav1.GetControllerOfNoCopy(p)
+	if ref == nil || ref.Kind != "RayCluster" || len(validation.IsDNS1123Subdomain(ref.Name)) > 0 { // A reference may contain any text.
+		return snapshot.ObjectRef{}
+	}
+	return rayRef(ref.Kind, &metav1.ObjectMeta{Namespace: p.Namespace, Name: ref.Name, UID: ref.UID})
 }
 
 // gangsOfRoot returns the gangs of a root that is a PodGroup, a RayJob or a RayCluster.
@@ -220,6 +233,9 @@ func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 	}
 	if ref := metav1.GetControllerOfNoCopy(p.Object); ref != nil {
 		g.Controller = string(ref.UID)
+	}
+	if len(owners) > 0 {
+		g.PodOwner = cmp.Or(g.RootOwner, owners[0].ref)
 	}
 	p.Gang, p.Group = g.ID, "pod"
 	b.priorities.setQueueAndPriority(g, labels, p.Object, owners)

@@ -87,7 +87,7 @@ func workloadsOn(in Input, v view, n *snapshot.Node, gangs map[snapshot.GangID]*
 		}
 		w, key := Workload{Name: v.render(pod(p)), Running: true, Since: p.Started}, p.UID
 		if g := gangs[p.Gang]; g != nil {
-			w.Name, w.Expected, key = v.render(workload(g.Ref())), g.ExpectedEnd, string(g.ID)
+			w.Name, w.Expected, key = v.render(workload(listedAs(g))), g.ExpectedEnd, string(listedAs(g).GangID())
 			if v.opensQueue(g.Queue) {
 				w.Queue = g.Queue
 			}

@@ -154,7 +154,7 @@ func nodeOf(
 	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000)}
 	used, byQueue := int64(0), map[string]int64{}
 	var users []message.Text
-	named := map[snapshot.GangID]bool{}
+	named := map[snapshot.ObjectRef]bool{}
 	for _, p := range n.Pods {
 		if p.BelongsToNode {
 			continue
@@ -168,8 +168,8 @@ func nodeOf(
 			continue
 		}
 		byQueue[gang.Queue] += 1 + p.Request.MilliGPU
-		if !named[gang.ID] {
-			named[gang.ID], users = true, append(users, workload(gang.Ref()))
+		if ref := listedAs(gang); !named[ref] {
+			named[ref], users = true, append(users, workload(ref))
 		}
 	}
 	out.Used = int((used + 999) / 1000)

@@ -103,9 +103,24 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 // gangIndex returns the index of the first gang of a workload, or -1 if there is none.
 func gangIndex(s *snapshot.Snapshot, namespace, kind, name string) int {
 	is := func(o snapshot.ObjectRef) bool { return o.Name == name && strings.EqualFold(o.Kind, kind) }
-	return slices.IndexFunc(s.Gangs, func(g *snapshot.Gang) bool {
+	k := slices.IndexFunc(s.Gangs, func(g *snapshot.Gang) bool {
 		return g.Namespace == namespace && (is(g.Ref()) || is(g.RootOwner) || is(g.Ray.Cluster))
 	})
+	if k >= 0 {
+		return k
+	}
+	return slices.IndexFunc(s.Gangs, func(g *snapshot.Gang) bool { return g.Namespace == namespace && is(g.Workload()) })
+}
+
+// isLeftover reports whether a gang is only a pod that its workload no longer needs.
+func isLeftover(g *snapshot.Gang) bool { return g.Deleted && g.Workload() != g.Ref() }
+
+// listedAs returns the object under which a node lists the pods of a gang.
+func listedAs(g *snapshot.Gang) snapshot.ObjectRef {
+	if isLeftover(g) {
+		return g.Workload()
+	}
+	return g.Ref()
 }
 
 // whenOf says when a workload starts, as far as that is known.
@@ -162,7 +177,7 @@ func workloadsOf(in Input, v view, include func(*snapshot.Gang) bool) (out []Wor
 	for k, g := range in.Snapshot.Gangs {
 		status := in.Plan.Statuses[k]
 		isGone := g.End != nil && !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" })
-		if status.Reason == plan.Suspended || isGone || !include(g) {
+		if status.Reason == plan.Suspended || isGone || isLeftover(g) || !include(g) {
 			continue
 		}
 		w := workloadOf(in, v, g, status)

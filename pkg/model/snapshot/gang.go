@@ -115,6 +115,10 @@ type Gang struct {
 	PodGroup   ObjectRef // PodGroup is the PodGroup that the Job controller has created for a Job. It is zero if there is none.
 	Controller string    // Controller is the UID of the controller of a single pod. It is empty if the pod has none.
 
+	// PodOwner is the workload that a single pod belongs to, such as its Job, or the RayJob whose previous attempt has left it behind. It is
+	// zero if there is none. It only serves to name the workload, and affects no decision.
+	PodOwner ObjectRef
+
 	// RootOwner is the RayJob, RayService, Deployment or StatefulSet above the gang's owner. It is zero if there is none.
 	RootOwner ObjectRef
 
@@ -221,6 +225,9 @@ const (
 func (g *Gang) Ref() ObjectRef {
 	return ObjectRef{g.APIVersion, g.Kind, g.Namespace, g.Name, g.UID}
 }
+
+// Workload returns the object that users know the gang by. The gangs of several single pods may have the same one.
+func (g *Gang) Workload() ObjectRef { return cmp.Or(g.PodOwner, g.Ref()) }
 
 // OutranksInQueue reports whether the gang may preempt a preemptible gang of its own queue. Where no quota entitles a gang to its high
 // priority, it stops only what kube-scheduler would stop for it.
