@@ -42,13 +42,21 @@ func (r replica) addPricePoller(cluster *clusterState, pages *uiServer) error {
 	p.read = func(ctx context.Context) (cloud.Prices, error) {
 		return karpenter.ReadPrices(ctx, r.mgr.GetAPIReader(), namespace)
 	}
-	pages.routes.HandleFunc("POST "+PricesPath, pages.forDoctor(func(context.Context) any { return p.problem.Load() }))
+	p.answerDoctor(pages, namespace)
 	if namespace == "" {
-		p.problem.Store(new("its configuration has no pricing.karpenterNamespace"))
 		return nil
 	}
-	p.problem.Store(new("Karpenter has not answered yet"))
 	return r.mgr.Add(everyReplica(p.run))
+}
+
+// answerDoctor serves PricesPath. It must be called before the first poll.
+func (p *pricePoller) answerDoctor(pages *uiServer, karpenterNamespace string) {
+	problem := "Karpenter has not answered yet"
+	if karpenterNamespace == "" {
+		problem = "its configuration has no pricing.karpenterNamespace"
+	}
+	p.problem.Store(&problem)
+	pages.routes.HandleFunc("POST "+PricesPath, pages.forDoctor(func(context.Context) any { return p.problem.Load() }))
 }
 
 func (p *pricePoller) run(ctx context.Context) error {
