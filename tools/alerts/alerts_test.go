@@ -11,8 +11,6 @@ import (
 	"testing"
 
 	"github.com/prometheus/common/model"
-	"github.com/prometheus/common/promslog"
-	"github.com/prometheus/prometheus/model/rulefmt"
 	"github.com/prometheus/prometheus/promql/parser"
 )
 
@@ -21,19 +19,9 @@ const deploy = "../../deploy/chart/files/"
 var promQL = parser.NewParser(parser.Options{})
 
 func TestAlerts(t *testing.T) {
-	text, err := os.ReadFile(deploy + "alerts.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	groups, errs := rulefmt.Parse(text, false, model.LegacyValidation, promQL, promslog.NewNopLogger())
-	if len(errs) > 0 {
-		t.Fatal(errs)
-	}
 	exported := documentedMetrics(t)
-	for _, group := range groups.Groups {
-		for _, rule := range group.Rules {
-			t.Run(rule.Alert, func(t *testing.T) { checkExpression(t, exported, rule.Expr) })
-		}
+	for _, rule := range readRules(t) {
+		t.Run(rule.Alert, func(t *testing.T) { checkExpression(t, exported, rule.Expr) })
 	}
 }
 
