@@ -13,9 +13,19 @@ import (
 
 var traceFile = flag.String("simulate.trace", "", "trace for TestWeek")
 
-// How often an announcement holds depends on the trace. In the generated one, more jobs are told the end of a boot and then start sooner,
-// on GPUs that another job has left.
-var withinTwice = flag.Float64("simulate.within-twice", 0.9, "share of the announced waits that must be right within a factor of two")
+// The generated trace reaches only 0.86, because many of its jobs wait for less time than there is between two forecasts. Of its 128
+// announcements, 18 miss:
+//
+//   - 14 jobs are told when their nodes will have booted, but start within 35 seconds, before any forecast has seen them. One more starts
+//     after 99 seconds, and its forecast comes too late to count.
+//   - 3 jobs start later than their forecast says, after further jobs have arrived.
+//
+// With a forecast after every arrival, the share is 0.95. Users would gain little from that work, because the manager rounds forecasts up
+// to whole minutes. The waits that outlast forecastInterval have to reach the usual share with every trace.
+var withinTwice = flag.Float64("simulate.within-twice", usualWithinTwice,
+	"share of the announced waits that must be right within a factor of two")
+
+const usualWithinTwice = 0.9
 
 // TestWeek runs the first two days of a trace on enough nodes. Every job must finish, for little more than the lower
 // bound, and most must start when capmgr has announced it. The trace is not part of the repository:
@@ -45,6 +55,12 @@ func TestWeek(t *testing.T) {
 	}
 	if a := c.Announcements; a.Within20 < 0.5 || a.WithinTwice < *withinTwice {
 		t.Error("the announced start times were wrong too often")
+	}
+	isShort := func(a Announcement) bool { return time.Duration(a.Actual) <= forecastInterval }
+	long := newAnnouncements(slices.DeleteFunc(c.Announcements.All, isShort), 0)
+	t.Logf("%d waits were longer than %s, %.2f within a factor of two", long.Jobs, forecastInterval, long.WithinTwice)
+	if long.WithinTwice < usualWithinTwice {
+		t.Error("the start times of the longer waits were wrong too often")
 	}
 }
 
