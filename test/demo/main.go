@@ -126,7 +126,11 @@ func runInKind(ctx context.Context, o options) error {
 func startStack(ctx context.Context, o options, t *reporter, dashboards string) (*stack.Stack, *stack.Manager, error) {
 	t.begin("Start the control plane, KubeRay, the fake AWS and capmgr")
 	started := time.Now()
-	s, err := stack.Start(ctx, stack.Options{Dir: o.dir, Detached: o.keep, Progress: t.progress,
+	aws := stack.AWSConfig()
+	for k := range aws.Groups {
+		aws.Groups[k].ProtectNewInstances = true // The manual asks for this, and `capmgr doctor` checks it.
+	}
+	s, err := stack.Start(ctx, stack.Options{Dir: o.dir, AWS: aws, Detached: o.keep, Progress: t.progress,
 		KubeRay: localcluster.KubeRay{Dashboards: dashboards}})
 	if err != nil {
 		return nil, nil, err
