@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
 // Preemption records that pods were evicted for a gang that has not been scheduled since.
@@ -25,9 +26,21 @@ const (
 	// preemptionWindow is the time within which several evictions for a gang count as one preemption. Some victims leave only when they
 	// have finished their work, or at a second attempt.
 	preemptionWindow = time.Minute
-	// preemptionRetention is how long the preemptions of a gang are remembered.
-	preemptionRetention = time.Hour
 )
+
+// pause returns how long the preemptions of a gang count against it. It grows from the second one on, because a gang that can never
+// start, for example because a policy refuses its bindings, would otherwise keep its victims from ever finishing.
+func (p Preemption) pause() time.Duration {
+	return backoff.Doubling{First: time.Hour, Max: 8 * time.Hour}.After(max(1, p.Attempts-1))
+}
+
+// keptUntil returns when the record is dropped. It outlasts a pause that can grow.
+func (p Preemption) keptUntil() time.Time {
+	if p.Attempts > 1 {
+		return p.At.Add(2 * p.pause())
+	}
+	return p.At.Add(p.pause())
+}
 
 // RecordPreemption records that pods are evicted for a gang. It returns what was recorded before.
 func (h *history) RecordPreemption(gang snapshot.GangID, at time.Time) (before Preemption) {
@@ -65,14 +78,16 @@ func (h *history) RecordPreempted(gang snapshot.GangID, beneficiary snapshot.Obj
 
 // setPreemption tells a gang about the recent evictions that were made for it.
 func (r *gangRecord) setPreemption(g *snapshot.Gang, isBefore func(time.Time) bool) {
-	if r.preemption == (Preemption{}) || !isBefore(r.preemption.At.Add(preemptionRetention)) {
+	if r.preemption == (Preemption{}) || !isBefore(r.preemption.keptUntil()) {
 		r.preemption = Preemption{}
 		return
 	}
 	if isBefore(r.preemption.At.Add(victimCapacityReservation)) {
 		g.VictimsEvictedAt = r.preemption.At
 	}
-	g.Preemptions = r.preemption.Attempts
+	if isBefore(r.preemption.At.Add(r.preemption.pause())) {
+		g.Preemptions = r.preemption.Attempts
+	}
 }
 
 // setPreemptedFor tells a stopped gang for whom it was stopped, until it runs again. A new leader recovers that from the gang's status.

@@ -104,7 +104,7 @@ func (all *gangRecords) savedGangs(now time.Time) map[string]SavedGang {
 func (all *gangRecords) savedPreemptions(now time.Time) map[string]Preemption {
 	saved := map[string]Preemption{}
 	for id, r := range all.toSave {
-		if r.preemption != (Preemption{}) && now.Sub(r.preemption.At) < preemptionRetention {
+		if r.preemption != (Preemption{}) && now.Before(r.preemption.keptUntil()) {
 			saved[string(id)] = r.preemption
 		}
 	}
