@@ -185,7 +185,8 @@ func (b *buyer) sharedTypes(pods []*snapshot.Pod) (types []string) {
 	sizes := b.sizesOf(choices, all)
 	together, apart := b.cheapestMix(roleOf(pods[0]), sizes, len(all)), b.separately(sizes, len(pods), len(all))
 	perPod := func(m mix) snapshot.Dollars { return m.price / snapshot.Dollars(max(1, len(all)-m.unserved)) }
-	if together.unserved > apart.unserved || 100*perPod(together) >= sharedPercent*perPod(apart) {
+	isCheaper := together.unserved == apart.unserved && 100*perPod(together) < sharedPercent*perPod(apart)
+	if servesMore := together.unserved < apart.unserved; !servesMore && !isCheaper {
 		return nil
 	}
 	for _, n := range together.nodes {
