@@ -49,10 +49,10 @@ func (rq *requests) settleRequests() (complete []*snapshot.CapacityRequest) {
 			complete = append(complete, b)
 		case progress.DriverFailed != nil:
 			rq.updateRequest(b, plan.RequestFailed, facts.DriverFailed, nil)
-			rq.failed[b.Gang] = true
+			rq.noteFailure(b)
 		case progress.TimedOut != "":
 			rq.updateRequest(b, plan.RequestFailed, facts.TimedOut, nil)
-			rq.failed[b.Gang] = true
+			rq.noteFailure(b)
 		case !b.Warm:
 			rq.purchases[b.Gang] = progress.With(rq.purchases[b.Gang])
 		}
@@ -69,6 +69,21 @@ func (rq *requests) settleRequests() (complete []*snapshot.CapacityRequest) {
 		return cmp.Compare(priorityOf(rq.gangs[b.Gang]), priorityOf(rq.gangs[a.Gang]))
 	})
 	return complete
+}
+
+// noteFailure keeps the gangs that were waiting for the node groups of a failed request from buying until their back-off is known.
+func (rq *requests) noteFailure(b *snapshot.CapacityRequest) {
+	rq.failed[b.Gang] = true
+	for _, part := range b.Nodes {
+		isAwaited := func(at snapshot.Place) bool {
+			return at.Node.Group == part.Group && rq.nodes.ByName[at.Node.Name] == nil
+		}
+		for _, promise := range rq.snapshot.Promises {
+			if slices.ContainsFunc(promise.Places, isAwaited) {
+				rq.failed[promise.Gang] = true
+			}
+		}
+	}
 }
 
 func priorityOf(g *gang.Info) int32 {
