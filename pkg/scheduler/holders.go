@@ -51,7 +51,11 @@ func (tu *turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.O
 	for _, node := range reserved { // The next decision plans these reservations again.
 		tu.nodes.OpenReservation(node, item.Gang)
 	}
+	var postponed []facts.Result
 	for _, h := range holders {
+		if h.HasReservation && h.Result.Holds && item.Gang.ExpectedRuntime > 0 {
+			postponed = append(postponed, h.Result)
+		}
 		tu.giveWay(h)
 	}
 	for _, h := range holders { // The nodes that were bought for a holder stay its own.
@@ -62,6 +66,7 @@ func (tu *turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.O
 	}
 	second := tu.chooser.schedule(item)
 	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
+		tu.reserver.postpone(postponed)
 		return second, holders
 	}
 	tu.journal.Rollback(checkpoint)

@@ -26,8 +26,10 @@ func (wr *writer) writePromises(tried []*facts.Outcome) {
 		promise := snapshot.Promise{Gang: o.ID, Places: renewed[o.Info]}
 		if o.Result.Holds || o.Units > 0 {
 			promise.Places, promise.KeepsTurn = append(wr.unboundPlaces(o), promise.Places...), wr.keepsTurn(o)
+		} else {
+			promise.KeepsTurn = isReservationInterrupted(o)
 		}
-		if len(promise.Places) > 0 {
+		if len(promise.Places) > 0 || isReservationInterrupted(o) {
 			wr.plan.Promises = append(wr.plan.Promises, promise)
 		}
 	}
@@ -77,6 +79,15 @@ func (wr *writer) keepsTurn(o *facts.Outcome) bool {
 	}
 	patience := min(claimAfter, cmp.Or(wr.rules.preemptionDelay(o.Info), claimAfter))
 	return o.HasReservation || slices.ContainsFunc(r.Placed, wr.isOnSpareNode) || wr.hasPassed(o.WaitingSince().Add(patience))
+}
+
+// isReservationInterrupted reports whether a gang has lost its reservation for a reason that may pass: it has given way to urgent work, or
+// a node is not ready.
+func isReservationInterrupted(o *facts.Outcome) bool {
+	if !o.HasReservation || o.Reservation != nil || o.Result.Holds || o.Result.Nodes == nil {
+		return false
+	}
+	return o.GaveWay || slices.ContainsFunc(o.Result.Nodes.Obstacles, func(x placement.Obstacle) bool { return x.Kind == placement.Unusable })
 }
 
 // claimAfter is how long other gangs may overtake a gang that is waiting for nodes which were not bought for it. It is longer than most
