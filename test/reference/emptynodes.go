@@ -147,7 +147,7 @@ func (d *decision) checkTakeovers() {
 		}
 		isShared := slices.ContainsFunc(d.bound, func(o assignment) bool { return o.node == a.node && o.pod.role.gang != g })
 		request := amount{gpu: max(a.pod.needs.gpu, sum(g.missing()).gpu)}
-		if isShared || d.mayStayWithin(d.path(g.queue)[:1], request, quotasOf) {
+		if isShared || d.isPromisedToOthers(a.node, g) || d.mayStayWithin(d.path(g.queue)[:1], request, quotasOf) {
 			continue
 		}
 		for _, l := range d.scalingLimits(g) {
@@ -156,6 +156,14 @@ func (d *decision) checkTakeovers() {
 			}
 		}
 	}
+}
+
+// isPromisedToOthers reports whether the plan keeps a node anyway, for pods of another gang that have to wait.
+func (d *decision) isPromisedToOthers(n *node, g *gang) bool {
+	return slices.ContainsFunc(d.plan.Promises, func(p snapshot.Promise) bool {
+		isHere := slices.ContainsFunc(p.Places, func(at snapshot.Place) bool { return at.Node.Name == n.name() })
+		return isHere && !g.is(d.world.Decided().Gang(p.Gang).Ref())
+	})
 }
 
 // isVacant reports whether a billed node is empty, and is kept neither for its node group nor for a gang that has bought it.

@@ -14,9 +14,11 @@ import (
 // leastPatience is how long a reservation at least waits for a workload that is late.
 const leastPatience = 15 * time.Minute
 
-// mayHaveClaim reports whether a gang may get capacity out of turn, because an earlier plan has promised it some or it has lost pods.
+// mayHaveClaim reports whether a gang may get capacity out of turn, because an earlier plan has promised it some or resumed it, or it has lost
+// pods.
 func (d *decision) mayHaveClaim(g *gang) bool {
-	return d.history.held[g.key()] || d.history.prepared[g.key()] || d.wasMoved(g) || len(g.running()) > 0
+	isResumed := slices.ContainsFunc(d.world.Decided().Gangs, func(o *snapshot.Gang) bool { return g.is(o.Ref()) && !o.Ray.ResumedAt.IsZero() })
+	return isResumed || d.history.held[g.key()] || d.history.prepared[g.key()] || d.wasMoved(g) || len(g.running()) > 0
 }
 
 // lacksCapacity reports whether a gang that does not run is told that other work has the capacity which it needs.
