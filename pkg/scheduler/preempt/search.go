@@ -27,6 +27,8 @@ type Cluster struct {
 	IsAdmitted func(*gang.Info) bool
 	// Grown returns what the decision holds for the elastic pods of a gang that do not run yet. It may be nil.
 	Grown func(*gang.Info) snapshot.Resources
+	// MayTakeOver reports whether the scaling limits let some pods of a gang have the nodes of a victim. If it is nil, they do.
+	MayTakeOver func(g *gang.Info, pods, victim []*snapshot.Pod) bool
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
 
@@ -97,6 +99,7 @@ type search struct {
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
 
 	mayStopWork   bool // This is what mayStopAnyWork returned when the search began.
+	reclaimsFirst bool // This is what mayReclaimInstead returned then.
 	round         round
 	hasSparedSome bool // The round onlyBorrowers has ruled out a victim.
 	sets          map[round]*nodeSets
@@ -162,6 +165,7 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 func (s *search) run() (ok bool, err error) {
 	search := s.Search
 	s.mayStopWork, s.Search.Suppliers, search.Finish = s.mayStopAnyWork(), nil, s.finish
+	s.reclaimsFirst = s.mayReclaimInstead()
 	if s.HasUnused() && !s.moves() {
 		search.Suppliers = append([]placement.Supplier{supplier{search: s, ofUnused: true}}, search.Suppliers...)
 	}

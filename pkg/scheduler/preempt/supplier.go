@@ -106,7 +106,7 @@ func (s supplier) Cost() []int64 {
 		if v.IsUnused() {
 			continue
 		}
-		if v.Gang.Queue != s.Gang.Queue && s.isWithinQuota(v, s.Queues.Of(v.Gang.Queue)) {
+		if s.isWithinQuota(v, s.Queues.Of(v.Gang.Queue)) {
 			all[withinQuota]++
 		}
 		if !s.moves() && len(s.victims) <= maxRearranged && s.index.outranksAny(v.Gang) {
@@ -120,6 +120,9 @@ func (s supplier) Cost() []int64 {
 
 // isWithinQuota reports whether the quota of its own team covered a victim when the decision began.
 func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
+	if team == s.own {
+		return s.reclaimsFirst
+	}
 	if !hasGPUs(v.Gang) && s.Request.MilliGPU > 0 && team.Quota.MilliCPU == snapshot.Unlimited {
 		return false
 	}
