@@ -269,6 +269,9 @@ func (c *cluster) readPods() {
 			if p.node = c.node(object.Spec.NodeName); p.node != nil {
 				c.terminatingPods = append(c.terminatingPods, p)
 			}
+			if r := c.roleOf(object); r != nil {
+				r.terminating++
+			}
 			continue
 		}
 		p.role, p.node = c.roleOf(object), c.node(object.Spec.NodeName)

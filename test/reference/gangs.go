@@ -68,6 +68,8 @@ type role struct {
 
 	// running and pending have the pods that exist, and absent has the pods that the operator has not created yet.
 	running, pending, absent []*pod
+	// terminating counts the pods that are being deleted.
+	terminating int
 }
 
 func (g *gang) String() string { return strings.ToLower(g.kind) + "/" + g.name }
@@ -161,7 +163,11 @@ func (r *role) adjustSize() {
 		r.desired = max(0, min(r.desired, cmp.Or(r.completions, r.desired)-r.succeeded))
 		r.minimum = min(r.minimum, r.desired)
 	}
-	if slices.ContainsFunc(r.awaitedBy, func(later *role) bool { return len(later.running)+len(later.pending)+later.succeeded == 0 }) {
+	waits := func(later *role) bool {
+		isReplaced := later.terminating > 0 && len(r.running) > 0
+		return len(later.running)+len(later.pending)+later.succeeded == 0 && !isReplaced
+	}
+	if slices.ContainsFunc(r.awaitedBy, waits) {
 		r.minimum = r.desired
 	}
 }

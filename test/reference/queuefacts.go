@@ -6,6 +6,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
 // This file checks the facts that say what a queue may use, which gangs use it, and which gang comes first.
@@ -15,15 +16,15 @@ func checkQuota(s statement) { isOneOf(s, s.Amount, s.allowed(quotaOf)) }
 
 // allowed returns the limit or the quota that a statement is about.
 func (s statement) allowed(bound func(queuev2.QueueResource) float64) int64 {
-	path := s.path(s.Of)
-	if len(path) == 0 {
+	q := store.Get[*queuev2.Queue](s.world.Objects, "", s.Of)
+	if q == nil {
 		return 0
 	}
-	return boundsOf(path[0], bound).of(s.Resource)
+	return boundsOf(q, bound).of(s.Resource)
 }
 
 func (c *cluster) isBelow(g *gang, queue string) bool {
-	return slices.ContainsFunc(c.path(g.queue), func(q *queuev2.Queue) bool { return q.Name == queue })
+	return g.queue == queue || slices.ContainsFunc(c.path(g.queue), func(q *queuev2.Queue) bool { return q.Name == queue })
 }
 
 func checkUseOfLimit(s statement) {

@@ -82,7 +82,7 @@ func (d *decision) stopsForNobody(step plan.Step) bool {
 		}
 	case plan.ResizeWorkerGroup:
 		isBound := func(w plan.RemovedWorker) bool { return w.Bound }
-		if len(s.Beneficiaries) == 0 && s.To < s.DesiredReplicas && slices.ContainsFunc(s.RemovedWorkers, isBound) {
+		if len(s.Beneficiaries) == 0 && s.To < s.DesiredReplicas && slices.ContainsFunc(s.RemovedWorkers, isBound) && !d.consolidates(s) {
 			g = d.gang(s.Gang)
 		}
 	}
@@ -91,6 +91,19 @@ func (d *decision) stopsForNobody(step plan.Step) bool {
 		return p.lostHolder || !p.node.usable || n.Interruption != "" || !n.DrainAt.IsZero()
 	}
 	return g != nil && len(g.missing()) == 0 && !d.isReclaimable(g) && !slices.ContainsFunc(g.running(), hasToLeave)
+}
+
+// consolidates reports whether the removed workers save their work and leave billed nodes empty. Unlike an eviction, the step does not say
+// that it moves them.
+func (d *decision) consolidates(s plan.ResizeWorkerGroup) bool {
+	g := d.gang(s.Gang)
+	if g == nil || d.world.Decided().Gang(s.Gang.GangID()).CheckpointTime == 0 {
+		return false
+	}
+	after := *d.cluster
+	after.running = without(d.running, d.leaving)
+	removed := without(g.running(), after.running)
+	return slices.ContainsFunc(removed, func(p *pod) bool { return p.node.isBilled() && after.isEmpty(p.node) })
 }
 
 // givesUpBootingNodes reports whether a step releases a recent request of a gang that still waits for its nodes.
