@@ -62,8 +62,7 @@ func (t *Takeovers) Allows(a placement.Arrival) bool {
 		return true
 	}
 	exceeded := t.exceeded(a)
-	if t.awaitsPurchase(a) {
-		// The gang was within its limits when it bought its nodes. This one completes or replaces them.
+	if t.wasWithinLimits(a) { // This node completes or replaces the ones that the gang has counted on.
 		exceeded = slices.DeleteFunc(exceeded, func(e ExceededLimit) bool { return !e.IsExceededAlone() })
 	}
 	if len(exceeded) > 0 {
@@ -161,8 +160,8 @@ func (t *Takeovers) isWithinQuota(a placement.Arrival) bool {
 }
 
 // isUnderWay reports whether work would be lost for nothing if a gang did not get its minimum: some of its pods run, others were evicted
-// for it, or capmgr is moving it. Any waiting replica of an owner could pass for the one that is moved, so replicas get only the planned
-// destinations.
+// so that it can run here, or capmgr is moving it. Any waiting replica of an owner could pass for the one that is moved, so replicas get
+// only the planned destinations.
 func (t *Takeovers) isUnderWay(a placement.Arrival) bool {
 	g := a.Gang
 	isHere := func(at snapshot.Place) bool { return at.Node == a.Node.Ref() }
@@ -172,7 +171,9 @@ func (t *Takeovers) isUnderWay(a placement.Arrival) bool {
 		}
 		return r.Owner == g.UID || r.Owner == g.RootOwner.UID
 	}
-	return len(g.Running) > 0 || !g.VictimsEvictedAt.IsZero() || slices.ContainsFunc(t.Snapshot.Relocations, isMoved)
+	isPromised := func(p snapshot.Promise) bool { return p.Gang == g.ID && slices.ContainsFunc(p.Places, isHere) }
+	hasVacated := !g.VictimsEvictedAt.IsZero() && slices.ContainsFunc(t.Snapshot.Promises, isPromised)
+	return len(g.Running) > 0 || hasVacated || slices.ContainsFunc(t.Snapshot.Relocations, isMoved)
 }
 
 // replacesOwnWork reports whether the node is vacant because work of the same queue is evicted. The queue gains no node by that, and its
@@ -184,9 +185,10 @@ func (t *Takeovers) replacesOwnWork(a placement.Arrival) bool {
 	})
 }
 
-func (t *Takeovers) awaitsPurchase(a placement.Arrival) bool {
+// wasWithinLimits reports whether nodes were bought or other pods were evicted for the minimum of a gang.
+func (t *Takeovers) wasWithinLimits(a placement.Arrival) bool {
 	isOwn := func(r *snapshot.CapacityRequest) bool { return r.Owner() == a.Gang.ID }
-	return isOfMinimum(a) && slices.ContainsFunc(t.Snapshot.CapacityRequests, isOwn)
+	return isOfMinimum(a) && (!a.Gang.VictimsEvictedAt.IsZero() || slices.ContainsFunc(t.Snapshot.CapacityRequests, isOwn))
 }
 
 // isKeptAnyway reports whether a node costs the same with and without new work. That is not true for the nodes of a CapacityBuffer or of
