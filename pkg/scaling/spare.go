@@ -19,13 +19,17 @@ const demandMemory = 20 * time.Minute
 // maxCoveredGPUs is the largest gang that spare GPUs are meant for. Larger ones are so rare that they may wait for a boot.
 const maxCoveredGPUs = 16
 
+// maxCoveredNodes also limits that gang for the automatic spare GPUs. On large nodes, small jobs fit into gaps, so it is mostly gangs that
+// wait. On small nodes, it is mostly small jobs, and the many nodes that a large gang would need shorten few waits.
+const maxCoveredNodes = 8
+
 // maxIdleExtension is how much longer an idle node may be kept for expected demand. Together with the default idle time, it equals the
 // default of Cluster Autoscaler, so keeping nodes costs no more than it does there.
 const maxIdleExtension = 5 * time.Minute
 
 // keepFactor is how many times the size of a buffer is worth keeping on idle nodes. Unlike a new spare node, such a node needs no boot,
 // has the image already, and is paid for only a few minutes.
-const keepFactor = 1.5
+const keepFactor = 1.75
 
 // BufferSize returns the number of pods for which a CapacityBuffer keeps capacity. It also returns when to ask again, or zero if the size
 // does not shrink over time.
@@ -49,16 +53,21 @@ func (m *Market) BufferSize(b snapshot.Buffer) (pods int, next time.Time) {
 func (m *Market) podsInDemand(b snapshot.Buffer) float64 {
 	group, now := b.Groups[0], m.Snapshot.Now
 	var boot time.Duration
+	var gpusPerNode float64
 	for _, o := range m.Offers {
 		if o.Template != nil && m.Nodes.Suits(group.Template, o.Template) {
 			boot = max(boot, o.BootTime)
+			gpusPerNode = max(gpusPerNode, float64(o.Template.Allocatable.MilliGPU)/1000)
 		}
 	}
-	variance := 0.0
+	variance, covered := 0.0, float64(maxCoveredGPUs)
+	if b.KeepsIdleNodes {
+		covered = min(covered, maxCoveredNodes*gpusPerNode)
+	}
 	for _, s := range m.Snapshot.RecentStarts {
 		gpus, together := float64(s.MilliGPU)/1000, 1.0
 		if b.IsDefault() { // The variance of arrivals in batches grows with the square of their size.
-			together = min(gpus, maxCoveredGPUs)
+			together = min(gpus, covered)
 		}
 		variance += gpus * together * math.Exp(-float64(max(0, now.Sub(s.At)))/float64(demandMemory))
 	}
