@@ -40,9 +40,10 @@ func runsOnDemand(s *snapshot.Snapshot, p *snapshot.Pod) bool {
 	return isRunning(p) && (n == nil || !s.IsSpot(n))
 }
 
-// keepSafeMinimum moves as many replicas on on-demand nodes as the minimum needs to the end of their rank, unless it suits Spot nodes.
+// keepSafeMinimum moves as many replicas on on-demand nodes as the minimum needs to the end of their rank, unless it suits Spot nodes or
+// its queue ignores the risk of interruptions.
 func (o *scaleDownOrder) keepSafeMinimum(s *snapshot.Snapshot, g *snapshot.Gang, grp *snapshot.Subgroup) {
-	if gang.New(g).ResilienceOf(grp.Name, false).SuitsSpot() {
+	if s.SpotPolicyOf(s.Path(g.Queue)) == snapshot.SpotCheapest || gang.New(g).ResilienceOf(grp.Name, false).SuitsSpot() {
 		return
 	}
 	lacking, end := gang.LeastReplicas(grp), len(o.replicas)
