@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/component-helpers/scheduling/corev1/nodeaffinity"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -156,6 +158,26 @@ func (p *Purchase) SpotChoiceFor(pod *snapshot.Pod, isElastic bool) SpotChoice {
 		ListsSpotFirst: offers[spot].preference < offers[onDemand].preference,
 		RisksTooMuch:   !slices.ContainsFunc(offers, saves),
 	}
+}
+
+// SelectsKind reports whether the queue may buy nodes of both kinds that are large enough for a pod, but the pod's node selector and
+// affinity accept only the Spot nodes or, if spot is false, only the on-demand nodes.
+func (p *Purchase) SelectsKind(pod *snapshot.Pod, spot bool) bool {
+	if pod.Object == nil {
+		return false
+	}
+	affinity := nodeaffinity.GetRequiredNodeAffinity(pod.Object)
+	offered, selected := map[bool]bool{}, map[bool]bool{}
+	for _, o := range p.offers {
+		if o.Template == nil || o.Template.Object == nil || !pod.RequestOn(o.Template).FitsIn(o.Template.Allocatable) {
+			continue
+		}
+		offered[isSpot(o)] = true
+		if matches, _ := affinity.Match(o.Template.Object); matches { // An invalid term matches no node.
+			selected[isSpot(o)] = true
+		}
+	}
+	return selected[spot] && offered[!spot] && !selected[!spot]
 }
 
 // CanBuyOnDemand reports whether the cloud and the limits allow at least one on-demand node that suits a pod.

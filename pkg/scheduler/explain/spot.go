@@ -30,6 +30,8 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 			// The expected loss changes over time, and says nothing about the nodes that a gang got earlier.
 			choice.RisksTooMuch = choice.RisksTooMuch && len(o.Running) == 0
 			clauses = append(clauses, spotClause(use.isSpot, o.ResilienceOf(use.group, use.isElastic), choice, policy))
+		} else if purchase.SelectsKind(pod, use.isSpot) {
+			clauses = append(clauses, nodesOfKind(use.isSpot)+" where its node selector or affinity allows no others")
 		}
 	}
 	if len(clauses) > 0 {
@@ -72,12 +74,15 @@ var resilienceClauses = map[gang.Resilience]string{
 	gang.Head:             "an on-demand node for its head because a Ray cluster ends with its head",
 }
 
-func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, policy snapshot.SpotPolicy) string {
-	nodes := "on-demand nodes"
+func nodesOfKind(isSpot bool) string {
 	if isSpot {
-		nodes = "Spot nodes"
+		return "Spot nodes"
 	}
-	isAuto := policy == snapshot.SpotAuto
+	return "on-demand nodes"
+}
+
+func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, policy snapshot.SpotPolicy) string {
+	nodes, isAuto := nodesOfKind(isSpot), policy == snapshot.SpotAuto
 	switch {
 	case isAuto && r == gang.Head && !isSpot:
 		return resilienceClauses[r]
