@@ -28,16 +28,13 @@ func (s series) checks() []check {
 	return s.goals(s)
 }
 
-// isSample reports whether a short run has too few workloads for the goals that limit a mean.
+// isSample reports whether a short run has too few workloads for the goals with scarce nodes.
 func (s series) isSample() bool { return s.defaultsOnly && len(s.cases) < 3 }
 
 // notDearer compares capmgr with the gang scheduler and Cluster Autoscaler, each with its defaults.
 func (s series) notDearer() []check {
-	all := append(s.conditions(), s.highestBill(3))
-	if !s.isSample() {
-		above := 100 * (s.mean((*measurement).billRatio) - 1)
-		all = append(all, check{what: "mean bill above the gang scheduler, in percent", got: above, most: 1})
-	}
+	above := 100 * (s.mean((*measurement).billRatio) - 1)
+	all := append(s.conditions(), s.highestBill(3), check{what: "mean bill above the gang scheduler, in percent", got: above, most: 1})
 	if s.small {
 		longer := 0.0
 		for _, m := range s.cases {
