@@ -192,18 +192,18 @@ func (x *Explainer) overdueText(full *placement.Obstacle) message.Text {
 }
 
 func victimsText(r *facts.Result) message.Text {
-	pods, gangs := 0, map[snapshot.GangID]bool{}
+	pods, workloads := 0, map[snapshot.ObjectRef]bool{}
 	for _, v := range r.Victims {
 		pods += len(v.Pods)
-		gangs[v.Gang.ID] = true
+		workloads[v.Gang.Workload()] = true
 	}
 	switch first := r.Victims[0].Gang; {
 	case pods == 1 && first.Kind == "Pod" && first.Name == r.Victims[0].Pods[0].Name:
 		return first.Ref().Mention()
-	case len(gangs) == 1:
-		return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), first.Ref().Mention())
+	case len(workloads) == 1:
+		return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), first.Workload().Mention())
 	}
-	return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), plan.Count(len(gangs), "workload"))
+	return message.Format("%s of %s", countText(plan.FactVictims, "", pods, "pod"), plan.Count(len(workloads), "workload"))
 }
 
 // protectedText names work that would be evicted, and says what protects it until when.
@@ -265,10 +265,10 @@ func budgetText(p *snapshot.Pod) message.Text {
 	return message.Private(p.Namespace, message.Plain("PodDisruptionBudget "+p.DisruptionBudget)).Or(message.Plain("a PodDisruptionBudget"))
 }
 
-// terminatingText names the gangs whose pods have to terminate before others can start in their place.
+// terminatingText names the workloads whose pods have to terminate before others can start in their place.
 func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Text {
-	var gangs []*gang.Info
-	nodes, pods, total := map[*snapshot.Node]bool{}, map[*gang.Info]int{}, 0
+	var gangs []*gang.Info // This has the first gang of each workload.
+	nodes, pods, total := map[*snapshot.Node]bool{}, map[snapshot.ObjectRef]int{}, 0
 	for _, c := range placed {
 		if nodes[c.Node] {
 			continue
@@ -279,18 +279,18 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Tex
 			if g == nil || !p.GoesSoon() {
 				continue
 			}
-			if pods[g] == 0 {
+			if pods[g.Workload()] == 0 {
 				gangs = append(gangs, g)
 			}
-			pods[g]++
+			pods[g.Workload()]++
 			total++
 		}
 	}
 	podsOf := func(g *gang.Info) message.Text {
-		if g.IsSinglePod() {
+		if g.IsSinglePod() && pods[g.Workload()] == 1 {
 			return g.Ref().Mention()
 		}
-		return message.Format("%s of %s", plan.Count(pods[g], "pod"), g.Ref().Mention())
+		return message.Format("%s of %s", plan.Count(pods[g.Workload()], "pod"), g.Workload().Mention())
 	}
 	var who message.Text
 	switch len(gangs) {
@@ -301,7 +301,7 @@ func (x *Explainer) terminatingText(placed []snapshot.PlannedChange) message.Tex
 	case 2:
 		who = message.List(podsOf(gangs[0]), podsOf(gangs[1]))
 	default:
-		who = message.Format("%s and %d pods of %d other workloads", podsOf(gangs[0]), total-pods[gangs[0]], len(gangs)-1)
+		who = message.Format("%s and %d pods of %d other workloads", podsOf(gangs[0]), total-pods[gangs[0].Workload()], len(gangs)-1)
 	}
 	return message.Format("it is waiting for %s to terminate", who.Or(message.Format("%d pods of %d other workloads", total, len(gangs))))
 }
