@@ -22,6 +22,8 @@ type history struct {
 	prepared map[string]bool
 	// startedWith has the priority with which each gang last started.
 	startedWith map[string]int
+	// lowestMinimum has the lowest minimum of each Job during its current run. capmgr does not raise the minimum of a running gang.
+	lowestMinimum map[string]int
 	// held has the gangs for which the previous plan held capacity that they could not use yet.
 	held map[string]bool
 	// reservations has the latest reservation of each gang that still waits for it.
@@ -55,7 +57,7 @@ func (j *Judge) past() *history {
 			hasLostPods: map[string]bool{}, held: map[string]bool{}, reservations: map[string]plan.Reservation{},
 			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
 			succeeded: map[types.UID]*corev1.Pod{}, lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
-			startedWith: map[string]int{},
+			startedWith: map[string]int{}, lowestMinimum: map[string]int{},
 		}
 	}
 	return j.history
@@ -65,6 +67,14 @@ func (h *history) noteSuccesses(pods []*corev1.Pod) {
 	for _, p := range pods {
 		if p.Status.Phase == corev1.PodSucceeded {
 			h.succeeded[p.UID] = p
+		}
+	}
+}
+
+func (h *history) noteMinimums(gangs []*gang) {
+	for _, g := range only(gangs, func(g *gang) bool { return g.kind == "Job" }) {
+		if lowest, isKnown := h.lowestMinimum[g.key()]; !isKnown || len(g.running()) == 0 || g.roles[0].minimum < lowest {
+			h.lowestMinimum[g.key()] = g.roles[0].minimum
 		}
 	}
 }

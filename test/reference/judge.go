@@ -213,6 +213,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	d.checkReclaims()
 	d.checkBudgets()
 	d.notePreparations()
+	d.history.noteMinimums(d.gangs)
 	d.noteStarts()
 	d.noteChains()
 	return nil
