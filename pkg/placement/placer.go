@@ -119,6 +119,10 @@ func (p *placer) gpuConstraints() []*snapshot.TopologyConstraint {
 	if p.gang == nil || p.search.AnyDomain || !slices.ContainsFunc(p.pods, snapshot.OneZone.Covers) {
 		return nil
 	}
+	// A purchase prefers one zone even for a gang with its own topology, so it has to compare whole zones.
+	if p.gang.Topology != nil && !p.gang.SingleZone && p.search.UpTo == Purchased {
+		return append(p.gang.GPUConstraints(), snapshot.PreferablyOneZone)
+	}
 	return p.gang.GPUConstraints()
 }
 
