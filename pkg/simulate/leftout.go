@@ -1,9 +1,12 @@
 package simulate
 
 import (
+	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -63,6 +66,21 @@ func ofOtherSchedulers(config *v1alpha1.Config, objects []runtime.Object) (names
 		}
 	}
 	return names
+}
+
+// namespaceWarnings warns about a Ray workload that the webhook would leave to kube-scheduler. The simulated cluster has no
+// kube-scheduler, and gives such pods to capmgr in every namespace.
+func namespaceWarnings(config *v1alpha1.Config, o store.Object) []string {
+	namespace := cmp.Or(o.GetNamespace(), corev1.NamespaceDefault)
+	switch o.(type) {
+	case *rayv1.RayCluster, *rayv1.RayJob, *rayv1.RayService:
+		namesScheduler := len(lint.OtherSchedulers(o, nil)) > 0
+		if !namesScheduler && !config.Ray.Schedules(namespace) {
+			return []string{fmt.Sprintf("capmgr would leave it to kube-scheduler, which ignores queues. "+
+				"This result applies only if an administrator adds %.63q to ray.namespaces in the configuration", namespace)}
+		}
+	}
+	return nil
 }
 
 // nameOtherSchedulers corrects the status of the workloads that lack pods because their templates name another scheduler. The

@@ -73,12 +73,14 @@ func (s *ClusterSnapshot) Try(
 	return t, nil
 }
 
-// warningsAbout returns the mistakes in the labels, annotations and scheduler names of new workloads.
+// warningsAbout returns the mistakes in the labels, annotations, scheduler names and namespaces of new workloads.
 func (s *ClusterSnapshot) warningsAbout(config *v1alpha1.Config, objects []runtime.Object) (warnings []string) {
 	classes := lint.PriorityClassesIn(s.Objects)
 	for _, o := range objects {
 		if named, is := o.(store.Object); is {
-			for _, warning := range slices.Concat(lint.Workload(o, classes), lint.MisspelledSchedulers(o, config.SchedulerNames)) {
+			mistakes := slices.Concat(lint.Workload(o, classes), lint.MisspelledSchedulers(o, config.SchedulerNames),
+				namespaceWarnings(config, named))
+			for _, warning := range mistakes {
 				name := cmp.Or(named.GetName(), named.GetGenerateName())
 				warnings = append(warnings, strings.ToLower(store.Kind(named))+"/"+name+": "+warning)
 			}
