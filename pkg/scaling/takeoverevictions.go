@@ -23,16 +23,25 @@ func (t *Takeovers) AllowsEviction(g *gang.Info, pods, victim []*snapshot.Pod) b
 		if other == nil || other.Queue == g.Queue {
 			return false
 		}
-		isTakeover := t.wouldBuyInstead(other, n) || t.leavesTo(pods, victim, n)
+		isTakeover := t.wouldBuyInstead(other, p, victim, n) || t.leavesTo(pods, victim, n)
 		return isTakeover && !t.Allows(placement.Arrival{Pod: pods[0], Node: n, Gang: g, Together: pods})
 	}
 	return !slices.ContainsFunc(victim, isRefused)
 }
 
-// wouldBuyInstead reports whether a gang could replace a node from which it is evicted.
-func (t *Takeovers) wouldBuyInstead(g *snapshot.Gang, n *placement.Node) bool {
-	hasRoom := len(t.Limits.exceededOfCluster(t.Snapshot.NodeGroup(n.Group), 1)) == 0
-	return g.End == nil && hasRoom && t.MayBuyBack(t.Limits.pathOf(g.Queue))
+// wouldBuyInstead reports whether a gang could buy a node for a pod that it loses, with what the whole victim frees of its limits.
+func (t *Takeovers) wouldBuyInstead(g *snapshot.Gang, p *snapshot.Pod, victim []*snapshot.Pod, n *placement.Node) bool {
+	share := shareOf(p.Request, n.Allocatable) * int64(len(victim))
+	freed := amountOfPods(occupant{milliGPU: gang.Sum(victim).MilliGPU, share: share}, t.Snapshot.NodeGroup(n.Group), share >= 1000)
+	queues := t.Limits.pathOf(g.Queue)
+	offers, _ := t.OffersOf(queues)
+	return g.End == nil && slices.ContainsFunc(offers, func(o Offer) bool {
+		if o.Unavailable != Available || !placement.HasCapacity(o.Template, p) {
+			return false
+		}
+		e := t.Limits.exceeded(queues, o.Group, 1)
+		return e == nil || (e.Queue != "" && e.Kind.isMeasured() && e.Used-e.Kind.measure(freed)+e.Needed() <= e.Allowed)
+	})
 }
 
 // leavesTo reports whether some of the pods are on a node already, and no running work would stay there without the victim.
