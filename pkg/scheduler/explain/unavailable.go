@@ -76,6 +76,11 @@ func quotation(q snapshot.Quotation, format string, otherwise message.Text) mess
 
 // noGroupFitsText says why the nodes of no node group fit.
 func (x *Explainer) noGroupFitsText(r *facts.Result) message.Text {
+	if r.Item != nil && x.Market != nil {
+		if offers, isListed := x.Market.OffersOf(x.Queues.Path(r.Item.Gang.Queue)); isListed && len(offers) == 0 {
+			return message.Plain("scaling.nodeGroups of its queue and its ancestors leave no node group to buy from")
+		}
+	}
 	one, refusals := "pod", x.refusals(r, nil)
 	if r.Item != nil {
 		one, _ = nounOf(r.Item.Gang.Gang, r.Unavailable.Pod.Group)
