@@ -73,7 +73,7 @@ func (c *cluster) checkEmptyNodes(p *plan.Plan, emptySince map[string]time.Time)
 		if g.ListError != nil || seen.RemovesNodes || seen.Updating {
 			continue
 		}
-		aboveMinimum := len(only(c.nodes, func(n *node) bool { return n.group == g && n.usable })) - c.minNodes(g)
+		aboveMinimum := len(only(c.nodes, func(n *node) bool { return n.group == g && n.usable && !n.booting })) - c.minNodes(g)
 		for _, n := range only(c.nodes, func(n *node) bool { return n.group == g && n.isBilled() && !n.isProtected() }) {
 			since, isKnown := emptySince[n.name()]
 			isOverdue := isKnown && c.world.Now.Sub(since) > seen.ScaleDownAfterIdle+longestRetention

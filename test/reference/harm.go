@@ -7,7 +7,7 @@ import (
 // checkSmallerLoss reports a violation if a whole gang is stopped, although its elastic pods or a victim that has to go before it would have
 // been enough.
 func (d *decision) checkSmallerLoss(e eviction) {
-	if !e.stopsGang() || e.relocates || len(e.gang.missing()) > 0 || d.isReclaimable(e.gang) {
+	if !e.stopsGang() || e.relocates || len(e.gang.missing()) > 0 || d.isReclaimable(e.gang) || d.mayEarnShare(e) {
 		return
 	}
 	for _, other := range d.gangs {
@@ -23,6 +23,14 @@ func (d *decision) checkSmallerLoss(e eviction) {
 			}
 		}
 	}
+}
+
+// mayEarnShare reports whether a victim may have to go so that its queue is within its fair share, which the beneficiary needs for its
+// victims in other queues.
+func (d *decision) mayEarnShare(e eviction) bool {
+	g := e.beneficiary
+	reclaims := slices.ContainsFunc(d.evictions, func(o eviction) bool { return o.beneficiary == g && o.gang.queue != g.queue })
+	return e.gang.queue == g.queue && reclaims && d.isAboveQuota(d.path(g.queue)[0], slices.Concat(d.running, g.missing()))
 }
 
 // whyBefore returns the rule by which a victim has to go before the whole gang of an eviction. It is empty if there is none.

@@ -139,6 +139,9 @@ func (c *cluster) readSinglePods(owner store.Object) {
 		if c.isOwnedBy(p, owner) && !hasEnded(p) && p.DeletionTimestamp == nil {
 			g := c.addGang(owner)
 			g.kind, g.name = "Pod", p.Name
+			if _, isJob := owner.(*batchv1.Job); !isJob { // Replicas are replaced when they end, so their owner has no runtime.
+				g.runtime = 0
+			}
 			roles[p.UID] = c.addRole(g, owner, "pod", corev1.PodTemplateSpec{ObjectMeta: p.ObjectMeta, Spec: p.Spec}, 1, 1)
 		}
 	}
