@@ -84,7 +84,7 @@ func (r spotRole) fears() shunned {
 		return allSpot
 	case r.ListsSpotFirst:
 		return noKind
-	case r.resilience == gang.Serving, r.resilience == gang.MayRemain:
+	case r.resilience == gang.Serving:
 		return allSpot
 	case !r.resilience.SuitsSpot() || r.RisksTooMuch:
 		return boughtSpot

@@ -2,8 +2,6 @@ package gang
 
 import (
 	"time"
-
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Resilience says how well some pods of a gang cope with the sudden loss of their node. A lower value copes better.
@@ -17,7 +15,6 @@ const (
 	OftenInterrupted                   // The gang is short, but has had to start over too often.
 	Unsaved                            // The gang starts over, and its runtime is long or unknown.
 	Supporting                         // The pods have no GPUs, but the gang's GPUs cannot work without them.
-	MayRemain                          // The pods are elastic workers of a non-preemptible service, and Ray may keep them as its minimum.
 	Serving                            // The pods are the minimum of a non-preemptible service.
 	Head                               // The pod is a Ray head.
 )
@@ -43,8 +40,6 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 		return Unsaved
 	case isRay && grp == &i.Groups[0] && grp.Workers == nil:
 		return Head
-	case i.NonPreemptible && isElastic && i.Serves() && i.rayPicksMinimumOf(grp):
-		return MayRemain
 	case isRay && isElastic && !grp.NotElastic, i.IsSpareForSpot:
 		return Replaceable
 	case i.NonPreemptible && !isElastic && i.Serves():
@@ -55,12 +50,6 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 		return Supporting
 	}
 	return r
-}
-
-// rayPicksMinimumOf reports whether Ray's autoscaler decides which workers of a subgroup remain as its minimum. It removes whichever
-// workers are idle, regardless of their nodes.
-func (i *Info) rayPicksMinimumOf(grp *snapshot.Subgroup) bool {
-	return i.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && grp.Min > 0
 }
 
 func (i *Info) resilienceOfWork() Resilience {

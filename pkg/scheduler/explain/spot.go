@@ -70,7 +70,6 @@ var resilienceClauses = map[gang.Resilience]string{
 	gang.OftenInterrupted: "on-demand nodes because it has been interrupted repeatedly",
 	gang.Unsaved:          "on-demand nodes because it has neither regular checkpoints nor a known short runtime",
 	gang.Supporting:       "on-demand nodes for its pods without GPUs because the others depend on them",
-	gang.MayRemain:        "on-demand nodes for its elastic workers because Ray may keep any of them as the minimum",
 	gang.Serving:          "on-demand nodes for its minimum because it is a non-preemptible service",
 	gang.Head:             "an on-demand node for its head because a Ray cluster ends with its head",
 }
