@@ -112,6 +112,7 @@ func (b *podConverter) setGPUUse(p *snapshot.Pod) {
 	unused, uid := b.unusedGPUs, p.Object.UID
 	measured := b.gpus.measure(p)
 	p.GPUsInUse, p.GPUUtilization = measured.use == snapshot.InUse, measured.utilization
+	p.GPUsMeasured = measured.use != snapshot.UseUnknown
 	if measured.use != snapshot.NotInUse || p.Request.MilliGPU == 0 {
 		delete(unused, uid)
 		b.timers.Remove(podTimer(uid))

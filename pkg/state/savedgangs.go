@@ -40,6 +40,8 @@ type SavedGang struct {
 	// UsedAfterEnd is true while something shows that the cluster of a finished RayJob is in use, and UsedUntil is when that ended.
 	UsedAfterEnd bool      `json:"usedAfterEnd,omitempty"`
 	UsedUntil    time.Time `json:"usedUntil,omitzero"`
+	// GPUsUsedAfterEnd is true if the last measurement showed that use.
+	GPUsUsedAfterEnd bool `json:"gpusUsedAfterEnd,omitempty"`
 	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
 	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`

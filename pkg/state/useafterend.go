@@ -19,7 +19,8 @@ const (
 // setUseAfterEnd judges whether somebody still uses the cluster that a finished RayJob has left behind.
 func (r *gangRecord) setUseAfterEnd(g *snapshot.Gang, now time.Time, isBefore func(time.Time) bool) {
 	if g.End == nil || g.Ray.Cluster.UID == "" || g.Suspended {
-		r.saved.UsedAfterEnd, r.saved.UsedUntil, r.endSeenAt = false, time.Time{}, time.Time{}
+		r.saved.UsedAfterEnd, r.saved.GPUsUsedAfterEnd = false, false
+		r.saved.UsedUntil, r.endSeenAt = time.Time{}, time.Time{}
 		return
 	}
 	r.endSeenAt = cmp.Or(r.endSeenAt, now)
@@ -30,8 +31,12 @@ func (r *gangRecord) setUseAfterEnd(g *snapshot.Gang, now time.Time, isBefore fu
 		mayBeTrace := hasStopped && isBefore(traceEnds)
 		return p.GPUsInUse && !mayBeTrace
 	}
+	// Work that was measured has not ended just because the measurements have.
+	isUnmeasured := func(p *snapshot.Pod) bool { return p.Node != "" && p.Request.MilliGPU > 0 && !p.GPUsMeasured }
+	mayGoOn := r.saved.GPUsUsedAfterEnd && now.After(traceEnds) && slices.ContainsFunc(g.Members, isUnmeasured)
+	r.saved.GPUsUsedAfterEnd = mayGoOn || slices.ContainsFunc(g.Members, usesGPUs)
 	switch {
-	case g.RayShowsUse() || slices.ContainsFunc(g.Members, usesGPUs):
+	case g.RayShowsUse() || r.saved.GPUsUsedAfterEnd:
 		r.saved.UsedAfterEnd, r.saved.UsedUntil = true, time.Time{}
 	case r.saved.UsedAfterEnd:
 		r.saved.UsedAfterEnd, r.saved.UsedUntil = false, now

@@ -355,6 +355,8 @@ type Pod struct {
 
 	// GPUsInUse is true if the pod has recently been seen to use its GPUs. False is no evidence of the opposite; see GPUUse.
 	GPUsInUse bool
+	// GPUsMeasured is true if a current measurement covers the pod, whatever it shows.
+	GPUsMeasured bool `json:"-"`
 	// GPUsUnusedSince is when the pod's processes stopped using its GPUs. It is zero if they use them, or if that is unknown.
 	GPUsUnusedSince time.Time
 	GPUUtilization  Utilization
