@@ -34,6 +34,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *placement.Sear
 		switch {
 		case o.Unavailable != Available || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
 		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
+		case p.Nodes.IsShunned(pod, &placement.Node{Node: o.Template, Availability: placement.Purchased}):
 		case p.isTooSmall(o), s.HasTopology() && p.Nodes.Excludes(pod, &placement.Node{Node: p.expectedNode(o)}, s):
 		default:
 			if ok, _ := p.mayServe([]*snapshot.Pod{pod}, o, s, &Unavailable{}); ok { // An error is reported when this offer has its turn.

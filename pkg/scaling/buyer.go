@@ -317,7 +317,7 @@ func (b *buyer) tally(c *choice, nodes int) {
 // the queue's list, follow that list, keep fragile work off Spot nodes, leave room for followers, cost little, and use
 // few node groups and nodes.
 func (b *buyer) Cost() []int64 {
-	var reserved, turns, unlike, preference, fragile, unshared, price, scattered int64
+	var reserved, turns, unlike, gpuPreference, preference, fragile, unshared, price, scattered int64
 	worst, billed := regularTier, map[role][]boughtNode{}
 	for _, n := range b.bought {
 		worst = max(worst, n.tier)
@@ -349,9 +349,14 @@ func (b *buyer) Cost() []int64 {
 			}
 		}
 		turns, preference, price = turns+turn, preference+int64(first.preference), price+sum*100/percent
+		if r.request.MilliGPU > 0 { // A CPU node for a head must not change which GPUs are bought.
+			gpuPreference += int64(first.preference)
+		}
 	}
 	zones := min(max(int64(len(b.Nodes.Zones(b.gang.Gang))), 1), 2)
-	return []int64{int64(worst), turns, zones, -reserved, unlike, preference, fragile, unshared, price, scattered, int64(len(b.bought))}
+	return []int64{
+		int64(worst), turns, zones, -reserved, unlike, gpuPreference, preference, fragile, unshared, price, scattered, int64(len(b.bought)),
+	}
 }
 
 // leastNodes returns a lower bound for the number of an offer's nodes that a request needs. It compares only totals, and ignores how well

@@ -74,12 +74,15 @@ func (sp *spotFilter) choosesSpot(g *gang.Info) bool {
 // spotRole describes the pods that an item has in one subgroup.
 type spotRole struct {
 	scaling.SpotChoice
-	resilience gang.Resilience
+	resilience  gang.Resilience
+	selectsSpot bool
 }
 
 // fears returns the Spot nodes that a role would rather stay off.
 func (r spotRole) fears() shunned {
 	switch {
+	case r.selectsSpot:
+		return noKind
 	case r.resilience == gang.Head:
 		return allSpot
 	case r.ListsSpotFirst:
@@ -106,6 +109,7 @@ func (sp *spotFilter) chooseShunned(item *queue.Item) (savesMoney bool) {
 			r := spotRole{resilience: item.Gang.ResilienceOf(p.Group, isElastic)}
 			if sp.market != nil {
 				r.SpotChoice = sp.trialPurchase(item.Gang).SpotChoiceFor(p, isElastic)
+				r.selectsSpot = !r.HasBoth && sp.trialPurchase(item.Gang).SelectsKind(p, true)
 			}
 			roles[p.Group] = r
 		}
