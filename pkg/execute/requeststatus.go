@@ -108,7 +108,9 @@ func (w *requestStatusWriter) patch(
 		w.cache.AssumeRequest(latest)
 		return nil
 	})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if apierrors.IsNotFound(err) {
+		w.cache.ForgetRequest(r)
+	} else if err != nil {
 		return fmt.Errorf("update status of CapacityRequest %s: %w", keyOf(r), err)
 	}
 	return nil

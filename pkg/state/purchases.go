@@ -78,6 +78,9 @@ func byCreation(x, y *v1alpha1.CapacityRequest) int {
 // AssumeRequest records a CapacityRequest as the API server returned it.
 func (c *purchaseCache) AssumeRequest(r *v1alpha1.CapacityRequest) {
 	c.changeIf(func() bool {
+		if c.deleted[r.UID] != nil { // The answer to a write can arrive after the news of a later deletion.
+			return false
+		}
 		old := c.requests[requestKey(r)]
 		isNew := old == nil || old.UID != r.UID
 		if !isNew && isKnown(old.ResourceVersion, r.ResourceVersion) {
@@ -87,6 +90,19 @@ func (c *purchaseCache) AssumeRequest(r *v1alpha1.CapacityRequest) {
 		if isNew {
 			c.pods.markOwner(r.Spec.Gang.UID) // The gang has one more purchase attempt.
 		}
+		return true
+	})
+}
+
+// ForgetRequest records that the API server no longer has a request. An informer that lists again never reports a request that was created
+// and deleted in the meantime.
+func (c *purchaseCache) ForgetRequest(r *v1alpha1.CapacityRequest) {
+	c.changeIf(func() bool {
+		known := c.requests[requestKey(r)]
+		if known == nil || known.UID != r.UID {
+			return false
+		}
+		c.removeRequest(known)
 		return true
 	})
 }

@@ -142,7 +142,9 @@ func (w *world) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling, next
 	}
 	for _, p := range w.pods.list() {
 		g, n := w.groupOf(p.Spec.NodeName)
-		if g != nil && !terminated(p) && w.isBelow(queueOf(p), queue) && !reserved[n.Name] {
+		// A pod of kube-scheduler counts for a queue only through its RayCluster, which may have been deleted.
+		mayBeOrphan := p.Spec.SchedulerName == corev1.DefaultSchedulerName && p.DeletionTimestamp != nil
+		if g != nil && !terminated(p) && !mayBeOrphan && w.isBelow(queueOf(p), queue) && !reserved[n.Name] {
 			a.gpus += gpusOf(p) / 1000
 			a.cost += g.price * share(p, n)
 		}
