@@ -52,13 +52,17 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	if w.limitsChangedRecently(g.queue) || g.gpus == 0 {
 		return
 	}
+	needed := g.gpus
+	if slices.Contains(w.boundByOthers, g.uid) && g.boundPods > 0 { // What kube-scheduler has started in part may grow by single workers.
+		needed = min(needed, int64(g.boundPods-g.bound[ray.HeadGroup]+1)*1000)
+	}
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		// A gang that needs both victims and new nodes gets the nodes first.
-		if used := w.use(q, g.uid, false) - w.evictableFor(g, q); gpu.Limit >= 0 && float64(used+g.gpus) > gpu.Limit*1000 {
+		if used := w.use(q, g.uid, false) - w.evictableFor(g, q); gpu.Limit >= 0 && float64(used+needed) > gpu.Limit*1000 {
 			w.overLimit = append(w.overLimit, limitViolation{time.Now(), q, fmt.Sprintf(
 				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g",
-				r.Name, g.name, q, used, g.gpus, gpu.Limit)})
+				r.Name, g.name, q, used, needed, gpu.Limit)})
 		}
 		if used := w.use(q, g.uid, true); g.nonPreemptible && gpu.Quota >= 0 && float64(used+g.gpus) > gpu.Quota*1000 {
 			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g",
