@@ -36,8 +36,12 @@ func (pr *promises) keepPromises(claimants []turn) {
 	for _, r := range pr.snapshot.Relocations {
 		pr.keepForReplacements(r)
 	}
+	isPutBack := map[*gang.Info]bool{} // A gang with two claims must not use each of its places twice.
 	for _, t := range claimants {
-		pr.keepPromise(t.gang, t.claim)
+		if !isPutBack[t.gang] {
+			isPutBack[t.gang] = true
+			pr.keepPromise(t.gang, t.claim)
+		}
 	}
 }
 
