@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -16,8 +17,14 @@ type repeatedPurchase struct {
 	text     string
 }
 
-// reservedNodes returns the names of the nodes that open CapacityRequests reserve for a gang.
+// reservedNodes returns the names of the nodes that open CapacityRequests reserve for a gang. For an elastic gang, it adds the names of
+// the requests, which stand for nodes that have not been launched. Other gangs may be promised what its minimum leaves of these.
 func (w *world) reservedNodes(of *gang) (nodes []string) {
+	for _, r := range w.requests.list() {
+		if of.desired > of.gpus && isOpen(r) && r.Spec.Gang.UID == of.uid {
+			nodes = append(nodes, r.Name)
+		}
+	}
 	for _, name := range sorted(w.groups) {
 		for _, i := range w.groups[name].instances {
 			if r := w.requests.get(i.request); r != nil && isOpen(r) && r.Spec.Gang.UID == of.uid {
@@ -28,14 +35,14 @@ func (w *world) reservedNodes(of *gang) (nodes []string) {
 	return nodes
 }
 
-// recordSharedNodes records for each purchase of a plan where the plan binds the pods of other gangs.
+// recordSharedNodes records for each purchase of a plan where the plan puts the pods of other gangs.
 func (w *world) recordSharedNodes(p *plan.Plan) {
 	for _, step := range p.Steps {
 		create, ok := step.(plan.CreateCapacityRequest)
 		if !ok {
 			continue
 		}
-		var nodes []string
+		nodes := sharedRequests(p, create)
 		for _, other := range p.Steps {
 			if bind, ok := other.(plan.Bind); ok && bind.Gang != create.Gang {
 				for _, a := range bind.Assignments {
@@ -45,6 +52,19 @@ func (w *world) recordSharedNodes(p *plan.Plan) {
 		}
 		w.sharedNodes[create.Request] = nodes
 	}
+}
+
+// sharedRequests returns the requests, apart from a new one, whose future nodes a plan promises to other gangs than the buyer.
+func sharedRequests(p *plan.Plan, create plan.CreateCapacityRequest) (requests []string) {
+	for _, promise := range p.Promises {
+		for _, at := range promise.Places {
+			request, _, isRequested := strings.Cut(at.Node.Name, "/")
+			if isRequested && request != create.Request && promise.Gang != create.Gang.GangID() {
+				requests = append(requests, request)
+			}
+		}
+	}
+	return requests
 }
 
 // checkRepeatedPurchases reports the repeated purchases that their plan does not justify, or whose plan was not seen in time.
