@@ -25,7 +25,7 @@ func verifyPodSchedulingAttempts(c *util.TestContext, ns string, check *VerifyPo
 	return waitForPodsUnschedulable(c, ns, check.PodNames)
 }
 
-// Tests expect that of two gangs, the one that is complete first wins, even if only by one request. capmgr prefers the older PodGroup if it
+// Tests expect the first complete gang to win, even if it is ahead by only one request. capmgr prefers the older PodGroup if it
 // sees both in one decision. The last pod of a gang therefore waits until capmgr has dealt with a pod of another gang right before it.
 func createPods(c *util.TestContext, ns string, pods []*v1.Pod, preserveOrder bool) error {
 	for k, pod := range pods {
