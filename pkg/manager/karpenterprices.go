@@ -20,6 +20,7 @@ import (
 const PricesPath = "/doctor/prices"
 
 const (
+	// Each read is large and prices change slowly, so reads are rare. A failed read is repeated sooner, before the last prices expire.
 	priceInterval = 5 * time.Minute
 	priceRetry    = time.Minute
 	// priceTimeout applies to one attempt, with all of Karpenter's pods.

@@ -32,8 +32,7 @@ done
 pass "its workers run on nodes that capmgr launched: $nodes"
 
 section 'Watch capmgr buy and release nodes'
-section 'Ask why a workload waits'
-pass 'capmgr terminates the nodes of a RayCluster and launches others, and explains why another one waits'
+pass 'capmgr terminates the nodes of a RayCluster and launches others'
 
 # With KubeRay's integration for KAI Scheduler, RayJobs in this mode would not start.
 kubectl create --filename deploy/kind/rayjob.yaml >/dev/null
