@@ -1,6 +1,7 @@
 package ray
 
 import (
+	"cmp"
 	"net"
 	"net/netip"
 	"strings"
@@ -15,6 +16,7 @@ type Head struct {
 	Namespace string
 	Name      string
 	Address   string // This is the host:port of the GCS.
+	Dashboard string // This is the host:port of the dashboard.
 
 	Authentication Authentication
 	TLS            bool // The head requires a client certificate.
@@ -33,8 +35,8 @@ const (
 	CertificateOfKubeRay Authentication = "CertificateOfKubeRay"
 )
 
-// gcsPort is the default port of the GCS.
-const gcsPort = "6379"
+// These are the default ports of a head.
+const gcsPort, dashboardPort = "6379", "8265"
 
 // HeadOf returns the head of a RayCluster, given the IP address of its head pod. It returns false if the head cannot be polled. The
 // address in the RayCluster's status is not used, because tenants may be able to write it.
@@ -44,15 +46,13 @@ func HeadOf(rc *rayv1.RayCluster, ip string) (Head, bool) {
 		rc.DeletionTimestamp != nil || Suspended(rc) || ReplicasOwnerOf(rc) == "" {
 		return Head{}, false
 	}
-	port := rc.Spec.HeadGroupSpec.RayStartParams["port"]
-	if port == "" {
-		port = gcsPort
-	}
+	params := rc.Spec.HeadGroupSpec.RayStartParams
 	h := Head{
 		UID:       string(rc.UID),
 		Namespace: rc.Namespace,
 		Name:      rc.Name,
-		Address:   net.JoinHostPort(ip, port),
+		Address:   net.JoinHostPort(ip, cmp.Or(params["port"], gcsPort)),
+		Dashboard: net.JoinHostPort(ip, cmp.Or(params["dashboard-port"], dashboardPort)),
 		TLS:       usesTLS(rc),
 	}
 	if o := rc.Spec.AuthOptions; o != nil && o.Mode == rayv1.AuthModeToken {

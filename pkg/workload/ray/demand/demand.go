@@ -26,6 +26,7 @@ type State struct {
 	Minimum []Request
 
 	Drivers Drivers `json:",omitzero"`
+	Serve   Serve   `json:",omitzero"`
 
 	// PendingWork describes the actors that have no node yet, which is what new workers will run. It has no Unit.
 	PendingWork Work `json:",omitzero"`
@@ -37,6 +38,17 @@ type State struct {
 	ActorsUnknown bool `json:",omitempty"`
 	// Version is the version of Ray on the head, such as "2.52.0". It is empty if it is unknown.
 	Version string `json:",omitempty"`
+}
+
+// Serve describes the deployments of Ray Serve.
+type Serve struct {
+	// Known is false if Serve uses no workers, or if the dashboard has never answered.
+	Known bool
+	// Complete is true if each deployment has as many replicas that answer requests as it wants. Replicas on draining nodes do not count.
+	// It is false while the dashboard is silent.
+	Complete bool
+	// ShutdownTime is the longest time that a replica may take to finish its requests.
+	ShutdownTime time.Duration
 }
 
 // Drivers describes the programs of users that are connected to a cluster. Ray calls a node idle even while a driver works on it.
@@ -153,6 +165,8 @@ type Work struct {
 	Fragile bool `json:",omitempty"`
 	// Serves is true if the worker hosts a replica of Ray Serve, or a bundle of a replica's placement group.
 	Serves bool `json:",omitempty"`
+	// HasLastReplica is true if all replicas of some deployment that answer requests are on this worker or in its Unit.
+	HasLastReplica bool `json:",omitempty"`
 	// Unit is the same for workers that depend on each other, because they share a placement group or run fragile actors of the same
 	// Ray job. It is the name of the first of their pods, and is empty for a worker that depends on no other.
 	Unit string `json:",omitempty"`

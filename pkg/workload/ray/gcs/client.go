@@ -27,6 +27,9 @@ type Target struct {
 	Address string      // This is the host:port of the GCS.
 	Token   *Token      // It is nil if no token is required. Targets compare it by pointer.
 	TLS     *tls.Config // Nil means plain text, which is Ray's default. Targets compare it by pointer.
+
+	// Dashboard is the host:port of the dashboard. If it is empty, nothing is known about Ray Serve.
+	Dashboard string
 }
 
 // Dialer opens connections.
@@ -36,10 +39,12 @@ type Dialer func(ctx context.Context, address string) (net.Conn, error)
 type Client struct {
 	target      Target
 	timeout     time.Duration
+	dial        Dialer
 	conn        *grpc.ClientConn
 	api         autoscalerpb.AutoscalerStateServiceClient
 	lastDrivers atomic.Pointer[driversAnswer]
 	lastActors  atomic.Pointer[actorsAnswer]
+	lastServe   atomic.Pointer[serveAnswer]
 	lastVersion atomic.Pointer[versionAnswer]
 }
 
@@ -70,6 +75,7 @@ func NewClient(t Target, dial Dialer, timeout time.Duration) (*Client, error) {
 	return &Client{
 		target:  t,
 		timeout: timeout,
+		dial:    dial,
 		conn:    conn,
 		api:     autoscalerpb.NewAutoscalerStateServiceClient(conn),
 	}, nil
@@ -103,6 +109,7 @@ func (c *Client) Status(ctx context.Context) (demand.State, error) {
 	actors := c.actors(ctx, &state)
 	state.ActorsUnknown = actors.failed
 	setWork(&state, placementGroupsByNode(reply), actors.actorSummary)
+	setServe(&state, c.serve(ctx, &state))
 	return state, nil
 }
 

@@ -106,7 +106,7 @@ func (m *Monitor) targets() []Target {
 
 // target returns a head with the credentials it requires.
 func (m *Monitor) target(head ray.Head) (Target, error) {
-	t := Target{UID: head.UID, Name: head.Namespace + "/" + head.Name, Address: head.Address}
+	t := Target{UID: head.UID, Name: head.Namespace + "/" + head.Name, Address: head.Address, Dashboard: head.Dashboard}
 	if head.TLS {
 		if m.tls == nil {
 			return t, NoCredentials("the head requires a client certificate; set ray.tls in the configuration")

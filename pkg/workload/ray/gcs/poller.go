@@ -57,7 +57,9 @@ type head struct {
 	nextAt  time.Time // This is when the next poll is due.
 	polling bool
 	status  HeadStatus
-	actors  *actorsAnswer // This is the last answer of the previous connection.
+	// These are the last answers of the previous connection.
+	actors *actorsAnswer
+	serve  *serveAnswer
 }
 
 // ErrUnknown means that a cluster is not among the targets.
@@ -104,7 +106,7 @@ func (p *Poller) Watch(targets []Target) {
 			p.heads[t.UID] = &head{target: t}
 		case h.target != t:
 			h.close()
-			p.heads[t.UID] = &head{target: t, status: h.status, actors: h.actors}
+			p.heads[t.UID] = &head{target: t, status: h.status, actors: h.actors, serve: h.serve}
 		}
 	}
 	for uid, h := range p.heads {
@@ -272,6 +274,7 @@ func (h *head) connect(o Options) (*Client, error) {
 			return nil, err
 		}
 		c.lastActors.Store(h.actors)
+		c.lastServe.Store(h.serve)
 		h.client = c
 	}
 	return h.client, nil
@@ -280,7 +283,7 @@ func (h *head) connect(o Options) (*Client, error) {
 func (h *head) close() {
 	if h.client != nil {
 		_ = h.client.Close() // Close fails only if the client is already closed.
-		h.client, h.actors = nil, h.client.lastActors.Load()
+		h.client, h.actors, h.serve = nil, h.client.lastActors.Load(), h.client.lastServe.Load()
 	}
 }
 
