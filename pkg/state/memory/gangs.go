@@ -63,6 +63,8 @@ type Gang struct {
 	// IsFragile and AwaitsGroupSince are the fields of the same names in snapshot.RayProgram.
 	IsFragile        bool      `json:"fragile,omitempty"`
 	AwaitsGroupSince time.Time `json:"awaitsGroupSince,omitzero"`
+	// LastAnswer is nil unless the Ray head has fallen silent. It is replaced and never modified.
+	LastAnswer *lastAnswer `json:"lastAnswer,omitempty"`
 	// AwaitedReplicas has the size that each worker group must reach for the placement group that waits.
 	AwaitedReplicas map[string]int `json:"awaitedReplicas,omitempty"`
 	// NeededReplicas has the sizes of the worker groups below which the program of a RayJob has been found unable to work.

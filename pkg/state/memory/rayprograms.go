@@ -24,7 +24,7 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	if g.Ray.Program.ToleratesLoss {
 		r.forgetDependencies()
 	} else {
-		r.setFragile(g)
+		r.setFragile(g, r.keepLastAnswer(g))
 		r.setAwaitedGroup(g, now, isBefore)
 		r.notePlacedGroup(g)
 	}
@@ -34,7 +34,7 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 
 // forgetDependencies is for a program that tolerates the loss of workers. It needs at most one in each group.
 func (r *Gang) forgetDependencies() {
-	r.IsFragile, r.AwaitsGroupSince, r.AwaitedReplicas = false, time.Time{}, nil
+	r.IsFragile, r.AwaitsGroupSince, r.AwaitedReplicas, r.LastAnswer = false, time.Time{}, nil, nil
 	for _, n := range r.NeededReplicas {
 		if n > 1 {
 			r.NeededReplicas = nil
@@ -43,7 +43,7 @@ func (r *Gang) forgetDependencies() {
 }
 
 // setFragile assumes the worst for the workers of a fragile program about which the head has said nothing, as after a restart of capmgr.
-func (r *Gang) setFragile(g *snapshot.Gang) {
+func (r *Gang) setFragile(g *snapshot.Gang, restored map[*snapshot.Pod]bool) {
 	program := &g.Ray.Program
 	mayGoOn := g.RunsRayJob() || (!program.IsReported && g.HasRunningPods())
 	r.IsFragile = program.IsFragile || (r.IsFragile && mayGoOn)
@@ -52,7 +52,7 @@ func (r *Gang) setFragile(g *snapshot.Gang) {
 		return
 	}
 	for _, p := range g.RunningWorkers() {
-		isKnown := program.IsReported && (p.RayNode != nil || g.RayAnswers())
+		isKnown := program.IsReported && (p.RayNode != nil || restored[p] || g.RayAnswers())
 		if !isKnown && !p.IsIdleRayNode() {
 			p.RayWork.IsFragile = true
 		}
