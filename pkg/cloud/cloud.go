@@ -133,6 +133,15 @@ type NodeGroup struct {
 	Reservations []Reservation `json:",omitempty"`
 	// Limits apply in addition to Max.
 	Limits []Limit `json:",omitempty"`
+	// Disruption is nil if the provider does not restrict the replacement of instances.
+	Disruption *DisruptionPolicy `json:",omitempty"`
+}
+
+// DisruptionPolicy says how many instances of a NodePool may be replaced now. See snapshot.DisruptionPolicy.
+type DisruptionPolicy struct {
+	NodePool            string
+	Outdated, Expensive int
+	ConsolidateAfter    time.Duration
 }
 
 // Limit is a limit that several groups share. Each of these groups has a Limit with the same name.
@@ -217,7 +226,7 @@ type Instance struct {
 	Draining bool `json:",omitempty"`
 	// NotLaunched is true if the instance has only been asked for. It counts against limits, but is not billed yet.
 	NotLaunched bool `json:",omitempty"`
-	// OutdatedAt is the time from which the instance should be replaced, as soon as it runs no work. Zero means never.
+	// OutdatedAt is the time from which the instance should be replaced. Zero means never.
 	OutdatedAt time.Time `json:",omitzero"`
 }
 

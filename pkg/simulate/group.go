@@ -24,6 +24,7 @@ type Group struct {
 	LaunchVersion  string
 	PlacementGroup string
 	Limits         []cloud.Limit
+	Disruption     *cloud.DisruptionPolicy
 
 	// Shape describes the nodes of the group.
 	Shape cloud.NodeTemplate
@@ -201,6 +202,7 @@ func (g *Group) list() cloud.NodeGroup {
 		Reservations:   g.listReservations(),
 		PlacementGroup: g.PlacementGroup,
 		Limits:         g.Limits,
+		Disruption:     g.Disruption,
 	}
 	out.Instances = slices.Grow(out.Instances, len(g.Instances))
 	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {

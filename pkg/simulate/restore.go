@@ -136,6 +136,7 @@ func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 		LaunchVersion: g.LaunchVersion,
 		ListError:     g.Err,
 		Limits:        g.Limits,
+		Disruption:    g.Disruption,
 	}
 	for _, i := range g.Instances {
 		out.Instances = append(out.Instances, &Instance{

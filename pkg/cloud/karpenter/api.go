@@ -47,8 +47,9 @@ type nodePool struct {
 			Metadata metav1.ObjectMeta `json:"metadata"`
 			Spec     claimSpec         `json:"spec"`
 		} `json:"template"`
-		Limits   corev1.ResourceList `json:"limits"`
-		Replicas *int64              `json:"replicas"`
+		Limits     corev1.ResourceList `json:"limits"`
+		Replicas   *int64              `json:"replicas"`
+		Disruption disruption          `json:"disruption"`
 	} `json:"spec"`
 }
 

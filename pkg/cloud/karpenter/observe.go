@@ -38,6 +38,7 @@ type observedPool struct {
 	members map[string][]nodeClaim
 	// others are the NodeClaims that belong to no node group, such as the ones that Karpenter has created.
 	others []nodeClaim
+	policy *cloud.DisruptionPolicy
 }
 
 func (p *Provider) observePool(ctx context.Context, name string, groups []cloud.GroupConfig) (*observedPool, error) {
@@ -52,7 +53,7 @@ func (p *Provider) observePool(ctx context.Context, name string, groups []cloud.
 	if k := slices.IndexFunc(claims, func(c nodeClaim) bool { return groupOf(&c, groups) != "" }); k >= 0 && b.defect == defectMissing {
 		b.recoverTemplate(&claims[k])
 	}
-	pool := &observedPool{blueprint: b, members: map[string][]nodeClaim{}}
+	pool := &observedPool{blueprint: b, members: map[string][]nodeClaim{}, policy: b.disruptionPolicy(claims, time.Now())}
 	for _, c := range claims {
 		switch group := groupOf(&c, groups); {
 		case c.isDeleted() && !c.isLaunched(): // It was refused, so it stands for no instance.
@@ -92,6 +93,7 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 		PricePerHour:  g.Pool.PricePerHour,
 		LaunchVersion: p.version(),
 		Reservations:  p.reservationsOf(g),
+		Disruption:    p.policy,
 	}
 	if out.Zones = p.zones(g); len(out.Zones) == 1 {
 		out.Zone, out.Zones = out.Zones[0], nil

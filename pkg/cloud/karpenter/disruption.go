@@ -1,0 +1,77 @@
+package karpenter
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	cron "github.com/robfig/cron/v3"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
+)
+
+// disruption is the part of a NodePool that says when its nodes may be replaced.
+type disruption struct {
+	ConsolidationPolicy string   `json:"consolidationPolicy"`
+	ConsolidateAfter    string   `json:"consolidateAfter"`
+	Budgets             []budget `json:"budgets"`
+}
+
+type budget struct {
+	Nodes    string          `json:"nodes"`
+	Reasons  []string        `json:"reasons"`
+	Schedule string          `json:"schedule"`
+	Duration metav1.Duration `json:"duration"`
+}
+
+// disruptionPolicy counts as Karpenter does, except that it cannot see which nodes are not ready.
+func (p *nodePool) disruptionPolicy(claims []nodeClaim, now time.Time) *cloud.DisruptionPolicy {
+	var nodes, draining int
+	for k := range claims {
+		switch c := &claims[k]; {
+		case !meta.IsStatusConditionTrue(c.Status.Conditions, conditionRegistered):
+		case c.isDraining():
+			nodes, draining = nodes+1, draining+1
+		case !c.isDeleted():
+			nodes++
+		}
+	}
+	d := &p.Spec.Disruption
+	policy := &cloud.DisruptionPolicy{NodePool: p.Name, Outdated: max(0, d.allowed("Drifted", nodes, now)-draining)}
+	after, err := time.ParseDuration(cmp.Or(d.ConsolidateAfter, "0s")) // It may be "Never".
+	if err == nil && d.ConsolidationPolicy != "WhenEmpty" {
+		policy.Expensive, policy.ConsolidateAfter = max(0, d.allowed("Underutilized", nodes, now)-draining), after
+	}
+	return policy
+}
+
+// allowed returns the strictest budget that applies to a reason now. As in Karpenter, an invalid budget allows nothing.
+func (d *disruption) allowed(reason string, nodes int, now time.Time) int {
+	budgets, least := d.Budgets, nodes
+	if budgets == nil {
+		budgets = []budget{{Nodes: "10%"}}
+	}
+	for _, b := range budgets {
+		most, err := b.allowed(nodes, now)
+		if err != nil {
+			return 0
+		}
+		if b.Reasons == nil || slices.Contains(b.Reasons, reason) {
+			least = min(least, most)
+		}
+	}
+	return least
+}
+
+func (b *budget) allowed(nodes int, now time.Time) (int, error) {
+	if b.Schedule != "" {
+		schedule, err := cron.ParseStandard("TZ=UTC " + b.Schedule)
+		if err != nil || schedule.Next(now.Add(-b.Duration.Duration)).After(now) {
+			return nodes, err
+		}
+	}
+	return intstr.GetScaledValueFromIntOrPercent(new(intstr.Parse(b.Nodes)), nodes, true)
+}
