@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,7 +18,8 @@ type relocation struct {
 	Destinations []snapshot.Place `json:"destinations,omitempty"`
 	Pods         []movedPods      `json:"pods"`
 
-	pods []*snapshot.Pod `unsaved:"Pods has all that is needed to keep their places"`
+	pods   []*snapshot.Pod `unsaved:"Pods has all that is needed to keep their places"`
+	goneAt time.Time       `unsaved:"a new leader waits once more for the replacements"`
 }
 
 // replacementTimeout is how long a controller may take to replace relocated pods. It covers their grace period and some time to create the
@@ -58,7 +60,7 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 			running += pods
 		}
 		if now.Until = r.At.Add(relocationTimeout); pending == 0 {
-			now.Until = r.At.Add(replacementTimeout)
+			now.Until = slices.MinFunc([]time.Time{now.Until, r.awaitsPodsUntil(snap)}, time.Time.Compare)
 		}
 		isOver := running >= len(r.pods) || !snap.Now.Before(now.Until)
 		if !isOver {
@@ -66,6 +68,16 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 		}
 		return isOver
 	})
+}
+
+// awaitsPodsUntil extends replacementTimeout for pods that take long to leave, for example because they save a checkpoint.
+func (r *relocation) awaitsPodsUntil(s *snapshot.Snapshot) time.Time {
+	if g := s.Gang(r.Gang); g != nil && slices.ContainsFunc(g.Members, (*snapshot.Pod).GoesSoon) {
+		r.goneAt = time.Time{}
+		return r.At.Add(relocationTimeout)
+	}
+	r.goneAt = cmp.Or(r.goneAt, s.Now)
+	return r.At.Add(max(replacementTimeout, r.goneAt.Sub(r.At)+time.Minute))
 }
 
 // replacements counts the owner's pods that take the place of the moved ones. The running ones are counted by subgroup.
