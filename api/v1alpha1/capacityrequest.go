@@ -113,12 +113,15 @@ const (
 	BufferAPIVersion    = "autoscaling.x-k8s.io/v1beta1"
 )
 
-// KeepsWarm reports whether the nodes are launched for the minimum size of a queue or node group, or for a
-// CapacityBuffer, rather than for a gang.
+// ReplacesNode reports whether the nodes are launched to take the place of another node, which the reference names.
+func (g *GangReference) ReplacesNode() bool { return g.Kind == "Node" && g.APIVersion == "v1" }
+
+// KeepsWarm reports whether the nodes are launched for the minimum size of a queue or node group, for a
+// CapacityBuffer, or to replace a node, rather than for a gang.
 func (g *GangReference) KeepsWarm() bool {
 	return g.Kind == QueueKind && g.APIVersion == QueueAPIVersion ||
 		g.Kind == NodeGroupKind && g.APIVersion == NodeGroupAPIVersion ||
-		g.Kind == BufferKind && g.APIVersion == BufferAPIVersion
+		g.Kind == BufferKind && g.APIVersion == BufferAPIVersion || g.ReplacesNode()
 }
 
 // NodeRequest describes the nodes to launch in one node group.

@@ -158,13 +158,13 @@ type Scheduling struct {
 	// Default: false.
 	TreatServicesAsJobs bool `json:"treatServicesAsJobs,omitempty"`
 
-	// KeepOutdatedNodes gives new work to drifted and expired nodes as to any others, and lets the pods that capmgr has
-	// protected block Karpenter's drain for as long as they run. Default: false.
+	// KeepOutdatedNodes turns off the replacement of nodes that are in use, whether they are outdated, being deleted or
+	// needlessly expensive. Outdated nodes then get new work like any others, and the pods that capmgr has protected
+	// block Karpenter's drain for as long as they run. Default: false.
 	KeepOutdatedNodes bool `json:"keepOutdatedNodes,omitempty"`
 
-	// MoveCheckpointedWork lets capmgr restart a preemptible workload on other nodes if that empties a node and saves
-	// more money than the restart costs. It applies only to workloads with the annotation capmgr.io/checkpoint-time.
-	// Default: true.
+	// MoveCheckpointedWork lets capmgr restart a preemptible workload on other nodes if that empties an outdated node,
+	// or saves more money than the restart costs. It applies only to workloads that declare checkpoints. Default: true.
 	MoveCheckpointedWork *bool `json:"moveCheckpointedWork,omitempty"`
 	// Consolidation moves pods off expensive nodes so that the nodes can be removed. Default: disabled.
 	Consolidation *Consolidation `json:"consolidation,omitempty"`

@@ -20,7 +20,7 @@ import (
 // would move pods one by one, and the whole gang would lose its work. The protective annotations are written with the binding,
 // so a pod is protected from its start.
 func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool {
-	if g == nil || !b.cache.ProtectsGangs() || isReplica(g) {
+	if g == nil || !b.cache.ProtectsGangs() {
 		return nil
 	}
 	undecided := map[string]bool{} // If a pod already has one of the annotations, its author's choice is respected.
@@ -35,7 +35,10 @@ func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool
 	for _, a := range step.Assignments {
 		// A node outside the node groups, such as the node of a Ray head, may belong to the same autoscaler.
 		group := b.cache.GroupOf(a.Node)
-		protected[a.UID] = undecided[a.UID] && ((group == "" && protectsOtherNodes) || b.cache.Traits(group).RemovesNodes)
+		mayBeConsolidated := (group == "" && protectsOtherNodes) || b.cache.Traits(group).RemovesNodes
+		// Karpenter evicts the pods of a deleted node within a second, which leaves no time to annotate them then.
+		awaitsSuccessor := g.StaysUp && b.cache.MovesServicesOff(group)
+		protected[a.UID] = undecided[a.UID] && ((mayBeConsolidated && !isReplica(g)) || awaitsSuccessor)
 	}
 	return protected
 }

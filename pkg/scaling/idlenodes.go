@@ -73,9 +73,17 @@ func MayShrink(g *snapshot.NodeGroup) bool {
 func candidatesOf(
 	s *snapshot.Snapshot, g *snapshot.NodeGroup, notWorking map[string]bool,
 ) (candidates []snapshot.Instance, removable int) {
+	replaced := 0 // These go first, in case the minimum keeps some.
 	for _, i := range g.Instances {
 		works := i.Node != "" && !notWorking[i.Node]
-		if !works {
+		switch {
+		case works:
+		case isRequested(s, i.ID) && s.IsSuccessor(i.ID): // It counts only instead of the old node.
+			continue
+		case s.Node(i.Node) != nil && isReplaced(s, s.Node(i.Node)):
+			candidates = slices.Insert(candidates, replaced, i)
+			replaced++
+		default:
 			candidates = append(candidates, i)
 		}
 		if !i.IsGoing() && (works || !isBroken(s, g, i)) {
@@ -125,6 +133,8 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 			return 0, time.Time{}
 		}
 		return plan.NodeUnusable, latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
+	case !n.IdleSince.IsZero() && isReplaced(s, n):
+		return plan.NodeReplaced, s.Now
 	case n.IdleSince.IsZero(), i.Reserved && !n.Cordoned: // A reserved instance is kept, because its reservation is billed either way.
 		return 0, time.Time{}
 	}

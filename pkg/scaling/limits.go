@@ -169,7 +169,7 @@ func (l *Limits) addUnused(idle map[string]bool) {
 		for _, i := range g.Instances {
 			hasWork := i.Node != "" && !idle[i.ID]
 			isBilled := !i.Reserved && i.State != snapshot.InstanceTerminating
-			if hasWork || !isBilled || l.requests[i.ID] != nil {
+			if hasWork || !isBilled || l.requests[i.ID] != nil || l.snapshot.IsSuccessor(i.ID) {
 				continue
 			}
 			l.unused[i.ID] = l.pathOf(i.Queue)
@@ -195,6 +195,9 @@ func (l *Limits) addRecentPurchases() {
 
 // chargedQueue returns the queue that pays for a request, or "" if no queue pays for it.
 func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
+	if b.Replaces != "" { // The queue pays for the old node until its pods have moved.
+		return ""
+	}
 	if g := s.Gang(b.Gang); g != nil && !b.Warm {
 		return g.Queue
 	}

@@ -151,7 +151,10 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 		return at.Node.Name == a.Node.Name || (at.Node.Instance != "" && at.Node.Instance == a.Node.InstanceID)
 	}
 	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && slices.ContainsFunc(r.Destinations, isHere) }
-	if isOfMinimum(a) && slices.ContainsFunc(s.Snapshot.Relocations, isMovedHere) {
+	isFirstUnit := !slices.ContainsFunc(s.Nodes.PlacedSince(0, g.ID), func(c snapshot.PlannedChange) bool {
+		return c.Node == a.Node.Node && c.Pod != a.Pod && !slices.Contains(a.Together, c.Pod)
+	})
+	if (isOfMinimum(a) || isFirstUnit) && slices.ContainsFunc(s.Snapshot.Relocations, isMovedHere) {
 		return true
 	}
 	hasBought := slices.ContainsFunc(s.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.Owner() == g.ID })

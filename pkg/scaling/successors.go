@@ -196,7 +196,8 @@ func (s *Starts) supersedes(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGr
 
 // isExempt reports whether a pod may get a new node beyond the limits of its queue.
 func (b *buyer) isExempt(pod *snapshot.Pod, g *snapshot.NodeGroup) bool {
-	return b.starts != nil && b.Snapshot.Gang(b.gang.ID) != nil && b.starts.succeeds(b.gang, pod, g, g.Price)
+	isForWork := b.replaces != nil || b.Snapshot.Gang(b.gang.ID) != nil
+	return b.starts != nil && isForWork && b.starts.succeeds(b.gang, pod, g, g.Price)
 }
 
 // takeFor counts a new node for a pod against the limits, or returns the limit that forbids it.

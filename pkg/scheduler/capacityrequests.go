@@ -119,7 +119,11 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 	g, progress := rq.gangs[b.Gang], scaling.ProgressOf(rq.snapshot, b)
 	if b.Warm {
 		rq.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
-		rq.updateRequest(b, plan.RequestReleased, facts.KeptWarm, nil)
+		cause := facts.KeptWarm
+		if b.Replaces != "" {
+			cause = facts.ReplacesNode
+		}
+		rq.updateRequest(b, plan.RequestReleased, cause, nil)
 		return
 	}
 	if len(rq.outcome(g).Bind) > 0 && rq.nextItem(g) == nil {

@@ -163,7 +163,8 @@ func (fl *fleet) fitElsewhere(n *snapshot.Node, victims []*preempt.Victim) bool 
 	for _, v := range victims {
 		isOther := func(o *placement.Node) bool {
 			getsWork := !isOutdated(o.Node) || fl.snapshot.Limits.KeepsOutdatedNodes
-			return getsWork && o.Name != n.Name && (o.Zone == n.Zone || v.RunsOn(o.Name))
+			isAwaited := o.IsVacant() && fl.snapshot.IsSuccessor(o.InstanceID)
+			return getsWork && o.Name != n.Name && !isAwaited && (o.Zone == n.Zone || v.RunsOn(o.Name))
 		}
 		isInUse := func(o *placement.Node) bool { return isOther(o) && o.RunsAnyway() }
 		// After an error, the node simply stays.

@@ -26,6 +26,7 @@ type decider struct {
 	improver improver
 	grants   grants
 	fleet    fleet
+	renewer  renewer
 	writer   writer
 }
 
@@ -107,5 +108,6 @@ func (d *decider) connect() {
 	d.fleet = fleet{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, finder: &d.finder, turns: &d.turns, grants: &d.grants,
 	}
+	d.renewer = renewer{decision: d.decision, finder: &d.finder, spot: &d.spot, fleet: &d.fleet}
 	d.writer = writer{decision: d.decision, rules: &d.rules, promises: &d.promises, turns: &d.turns}
 }

@@ -81,6 +81,9 @@ func (wr *writer) withSuspensions(evictions []plan.Evict) (steps []plan.Step) {
 
 // destinationsOf returns where the decision has placed the pods of a victim that it moves.
 func (wr *writer) destinationsOf(e facts.Eviction) (places []snapshot.Place) {
+	if e.Destinations != nil {
+		return e.Destinations
+	}
 	for _, p := range slices.Concat(e.Pods, e.Successors) {
 		if n := wr.nodes.NodeOf(p); n != nil {
 			places = append(places, snapshot.Place{Subgroup: p.Group, Node: n.Ref()})

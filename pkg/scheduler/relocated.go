@@ -97,10 +97,10 @@ func (pr *promises) movingPods(g *gang.Info, group string) (n int) {
 	return n
 }
 
-// awaitingRestart returns the pods for which capacity has to be held, because their gang was evicted as a whole and cannot be scheduled
-// until its old pods are gone and all new ones exist. The old pods say what the missing ones will need.
+// awaitingRestart returns the pods for which capacity has to be held, because their gang cannot be scheduled until its old pods are gone
+// and all new ones exist. The old pods say what the missing ones will need.
 func (pr *promises) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*snapshot.Pod {
-	if g.HasMinimum || len(g.Running) > 0 || pr.outcome(g).Result.Holds {
+	if g.HasMinimum || pr.outcome(g).Result.Holds {
 		return nil
 	}
 	blocked := pr.rules.blocked(pr.nextItem(g))
@@ -108,6 +108,9 @@ func (pr *promises) awaitingRestart(g *gang.Info, r *snapshot.Relocation) []*sna
 		return nil
 	}
 	pods, lacking := slices.Clone(g.Missing), maps.Clone(g.NotCreated)
+	if len(g.Running) > 0 { // Its pending pods have a claim of their own.
+		pods = nil
+	}
 	for _, p := range r.Pods {
 		if lacking[p.Group] > 0 {
 			lacking[p.Group]--

@@ -21,6 +21,9 @@ type fleet struct {
 	finder   *finder
 	turns    *turns
 	grants   *grants
+
+	// keptOutdated has the empty outdated nodes that may not be terminated yet.
+	keptOutdated []string
 }
 
 // keepOrTerminateNodes decides what happens to the nodes that no gang uses. It keeps and buys the nodes that CapacityBuffers and warm
@@ -35,7 +38,7 @@ func (fl *fleet) keepOrTerminateNodes() {
 	fl.releaseRelievedNodes(&spare)
 	fl.plan.Buffers, fl.plan.KeptFor = spare.buffers, spare.keptFor
 	terminations, next := scaling.IdleNodesToTerminate(fl.snapshot, fl.nodes.Notable, func(name string) bool {
-		return spare.kept[name] || room.Needed[name]
+		return spare.kept[name] || room.Needed[name] || slices.Contains(fl.keptOutdated, name)
 	})
 	terminations = fl.exceptWarmNodes(terminations)
 	fl.requeueAt(next)

@@ -103,6 +103,20 @@ func (sp *spotFilter) chooseKinds(item *queue.Item) (savesMoney bool) {
 	if sp.shunned == nil || isOpportunistic || !sp.choosesSpot(item.Gang) {
 		return false
 	}
+	roles := sp.rolesOf(item)
+	sp.shunSpot(item, roles)
+	return sp.shunEmptyOnDemand(item, roles)
+}
+
+// shunSpotForMove keeps the successors of running pods off the Spot nodes that they fear. They never give in, because their predecessors
+// can stay where they are.
+func (sp *spotFilter) shunSpotForMove(item *queue.Item) {
+	if sp.shunned != nil && sp.choosesSpot(item.Gang) {
+		sp.shunFrom(gang.Replaceable, item, sp.rolesOf(item))
+	}
+}
+
+func (sp *spotFilter) rolesOf(item *queue.Item) map[string]spotRole {
 	roles := map[string]spotRole{}
 	for _, p := range item.Pods {
 		if _, known := roles[p.Group]; !known {
@@ -115,8 +129,7 @@ func (sp *spotFilter) chooseKinds(item *queue.Item) (savesMoney bool) {
 			roles[p.Group] = r
 		}
 	}
-	sp.shunSpot(item, roles)
-	return sp.shunEmptyOnDemand(item, roles)
+	return roles
 }
 
 // shunSpot keeps as many roles off Spot nodes as have another way. The most resilient roles give in first.

@@ -45,7 +45,7 @@ func (gr *grants) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
 	for _, e := range gr.evictions {
 		g := e.Gang
-		if e.Whole || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.now.Before(g.Ray.FieldConflictUntil) {
+		if e.Whole || e.Destinations != nil || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.now.Before(g.Ray.FieldConflictUntil) {
 			continue
 		}
 		for _, p := range e.Pods {
@@ -166,6 +166,9 @@ func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *sc
 			grant.Replicas += grp.Workers.Missing / grp.Workers.Hosts
 		default:
 			grant.Replicas -= gr.blockedReplicas(o, grp)
+			if moving := gr.promises.movingPods(g, grp.Name); moving > 0 && r == nil {
+				grant.Replicas = max(grant.Replicas, min(grp.Workers.Replicas, remaining+grp.Workers.ReplicasFor(moving)))
+			}
 		}
 	} else if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
 		return nil

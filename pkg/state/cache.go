@@ -127,6 +127,7 @@ func (c *Cache) advance(now time.Time) {
 	groups := c.newGroupBuilder(s, requests)
 	c.purchaseCache.findReleasingInstances()
 	purchases.addRecentPurchases()
+	purchases.addRenewals()
 	groups.observeZoneLabels(c.nodeCache)
 	groups.addNodeGroups()
 

@@ -44,7 +44,7 @@ func (c *podCache) updateEvictionGuards(b *policyv1.PodDisruptionBudget) {
 		if !selector.Matches(labels.Set(p.object.Labels)) {
 			continue
 		}
-		blocks, guard := c.drainRules.BlocksDrain(p.object), c.drainRules.EvictionGuard(p.object)
+		blocks, guard := c.drainRules.BlocksDrain(withoutOwnProtection(p.object)), c.drainRules.EvictionGuard(p.object)
 		if blocks != p.blocksDrain || guard != p.evictionGuard {
 			p.blocksDrain, p.evictionGuard = blocks, guard
 			c.markPod(p)

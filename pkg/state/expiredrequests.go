@@ -48,7 +48,7 @@ func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
 		slices.ContainsFunc(r.Status.Nodes, func(st v1alpha1.NodeStatus) bool { return st.LaunchFailure != nil }) {
 		retention = failureRetention
 	}
-	if isPartlyFilled(r) {
+	if isPartlyFilled(r) || hasLaunchedSuccessors(r) {
 		retention = wasteRetention
 	}
 	released := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)

@@ -101,6 +101,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 	for _, limit := range observed.Limits {
 		g.ProviderLimits = append(g.ProviderLimits, snapshot.ProviderLimit(limit))
 	}
+	g.Disruption = (*snapshot.DisruptionPolicy)(observed.Disruption)
 	b.groups.setGroupPrice(g, config, observed)
 	buyers := map[string]string{} // This maps each CapacityRequest to its queue.
 	for _, r := range b.requests {

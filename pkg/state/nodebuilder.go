@@ -104,7 +104,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	}
 	b.setNodeEnd(n, member)
 	n.Interruption = cmp.Or(n.Interruption, b.deletionNotice(n), b.replacementNotice(n, member))
-	n.SparedPods = sparedPods(n)
+	b.setSparedPods(n)
 	b.setBlockedDrain(n)
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
 	n.Price, n.PriceAssumed = b.groups.nodePrice(n)

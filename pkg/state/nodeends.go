@@ -70,24 +70,6 @@ func (b *nodeBuilder) deletionNotice(n *snapshot.Node) string {
 	return cloud.NodeDeletion
 }
 
-// sparedPods returns the UIDs of the pods for which Karpenter waits before it terminates a deleted node. The cause of the deletion may be
-// maintenance that is weeks away. If an annotation has a duration, Karpenter evicts the pod itself after that time.
-func sparedPods(n *snapshot.Node) (uids []string) {
-	if n.Interruption != cloud.NodeDeletion {
-		return nil
-	}
-	for _, p := range n.Pods {
-		if p.Object == nil {
-			continue
-		}
-		value := p.Object.Annotations[v1alpha1.DoNotDisruptAnnotation]
-		if duration, _ := time.ParseDuration(value); value == "true" || duration > 0 {
-			uids = append(uids, p.UID)
-		}
-	}
-	return uids
-}
-
 // outdatedAt returns when an instance is due to be replaced, or zero if it never is. A new instance is spared for the provision
 // timeout. Otherwise no gang could ever start if all nodes of a group were outdated from their launch on.
 func (c *cloudCache) outdatedAt(group string, i cloud.Instance) time.Time {
@@ -103,6 +85,9 @@ func (c *cloudCache) outdatedAt(group string, i cloud.Instance) time.Time {
 func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 	if m.outdatedAt.IsZero() || n.RunsWork() || n.RemovalBlocked != "" {
 		return ""
+	}
+	if g := b.snapshot.NodeGroup(n.Group); g != nil && b.snapshot.KeepsNodesWarm(g) && !b.config.Scheduling.KeepOutdatedNodes {
+		return "" // Only the decision knows whether the node needs a successor first.
 	}
 	due := m.outdatedAt
 	for _, g := range b.last.gangs {

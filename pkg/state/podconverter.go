@@ -59,6 +59,7 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 		Terminating:        p.object.DeletionTimestamp != nil || removal != notRemoved,
 		EvictionRequested:  p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
 		BlocksNodeRemoval:  p.blocksDrain,
+		IsPinned:           isPinned(p.object),
 		Irreplaceable:      p.ours && !b.owners.isReplaced(p),
 		EvictionBlocked:    p.evictionGuard.Blocked,
 		DisruptionBudget:   p.evictionGuard.Budget,

@@ -146,7 +146,7 @@ func (c *Cache) removePod(uid types.UID) {
 // set adds a pod, or replaces its previous version.
 func (c *podCache) set(p *pod) {
 	object, old := p.object, c.byUID[p.object.UID]
-	p.blocksDrain = c.drainRules.BlocksDrain(object)
+	p.blocksDrain = c.drainRules.BlocksDrain(withoutOwnProtection(object))
 	p.evictionGuard = c.drainRules.EvictionGuard(object)
 	p.growth = growthOf(old, p)
 	c.index.removePod(old)

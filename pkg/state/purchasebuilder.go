@@ -77,6 +77,9 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			Queue:     r.Spec.Queue,
 			Warm:      r.Spec.Gang.KeepsWarm(),
 		}
+		if r.Spec.Gang.ReplacesNode() {
+			request.Replaces = r.Spec.Gang.Name
+		}
 		// If the provider hides its instances, the nodes have already booted when the request becomes Provisioned, so that is not the
 		// launch time.
 		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionProvisioned)

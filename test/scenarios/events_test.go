@@ -34,6 +34,7 @@ type scenario struct {
 	plans        []*plan.Plan // all plans so far
 	printed      statusLines
 	failedChecks error // the errors of planChecks
+	readyPods    readyPods
 
 	judge    *reference.Judge // If it is not nil, it checks every plan.
 	onlyRule string           // See reference.Judge.Only.
@@ -205,9 +206,11 @@ var events = map[string]struct {
 	"refuse-pods":   {2, "raycluster/NAME ERROR: KubeRay creates no more pods, and reports why", refusePods},
 	"maintenance":   {2, "NODE TIME since the start: the cloud announces maintenance of its instance", maintenance},
 
-	"roll-out":  {0, ": from now on, the new version of a Deployment or RayService replaces the old one when it is ready", rollOut},
-	"drift":     {1, "NODE...: Karpenter marks their NodeClaims as drifted", drift},
-	"expect-on": {3, "POD-PREFIX NODE-PREFIX N: fail unless N such pods run on such nodes", expectOn},
+	"roll-out":   {0, ": from now on, the new version of a Deployment or RayService replaces the old one when it is ready", rollOut},
+	"drift":      {1, "NODE...: Karpenter marks their NodeClaims as drifted", drift},
+	"disruption": {3, "GROUP OUTDATED EXPENSIVE: its NodePool lets that many nodes be replaced at a time", setDisruption},
+	"keep-ready": {2, "PREFIX N: from now on, fail whenever fewer than N such pods are ready", keepReady},
+	"expect-on":  {3, "POD-PREFIX NODE-PREFIX N: fail unless N such pods run on such nodes", expectOn},
 
 	"restart":   {0, ": restart the manager", restart},
 	"configure": {1, "FILE: restart the manager with the configuration in another file of the scenario", configure},

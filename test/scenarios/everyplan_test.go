@@ -59,6 +59,7 @@ func (s *scenario) nextPlan() *plan.Plan {
 	for _, check := range planChecks {
 		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
 	}
+	s.failedChecks = errors.Join(s.failedChecks, s.readyPods.check(s.world.Decided()))
 	if s.judge != nil {
 		s.judge.HasSlip = len(s.corrections) > 0
 		s.failedChecks = errors.Join(s.failedChecks, s.judge.Check(p))

@@ -83,7 +83,7 @@ func formatBeneficiaries(gangs ...snapshot.ObjectRef) string {
 
 var causeNames = map[plan.Cause]string{
 	plan.NodeIdle:     "NodeIdle",
-	plan.NodeLeftOver: "NodeLeftOver", plan.NodeHung: "NodeHung",
+	plan.NodeLeftOver: "NodeLeftOver", plan.NodeHung: "NodeHung", plan.NodeReplaced: "NodeReplaced",
 	plan.NodeOrphaned:        "NodeOrphaned",
 	plan.NodeNotRegistered:   "NodeNotRegistered",
 	plan.NodeUnusable:        "NodeUnusable",

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
@@ -60,4 +61,39 @@ func expectProtected(s *scenario, args []string) (string, error) {
 		return "", fmt.Errorf("%d pods named %s* are protected", n, args[0])
 	}
 	return "", nil
+}
+
+func setDisruption(s *scenario, args []string) (string, error) {
+	policy := &cloud.DisruptionPolicy{NodePool: "gpu"}
+	if _, err := fmt.Sscan(strings.Join(args[1:], " "), &policy.Outdated, &policy.Expensive); err != nil {
+		return "", err
+	}
+	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) { g.Disruption = policy })
+}
+
+// readyPods is how many pods whose names have a prefix must be ready at all times.
+type readyPods struct {
+	prefix string
+	least  int
+}
+
+func keepReady(s *scenario, args []string) (string, error) {
+	least, err := strconv.Atoi(args[1])
+	s.readyPods = readyPods{args[0], least}
+	return "", err
+}
+
+func (r readyPods) check(s *snapshot.Snapshot) error {
+	ready := 0
+	for _, g := range s.Gangs {
+		for _, p := range g.Members {
+			if strings.HasPrefix(p.Name, r.prefix) && p.Ready && !p.Terminating {
+				ready++
+			}
+		}
+	}
+	if ready < r.least {
+		return fmt.Errorf("only %d pods named %s* are ready", ready, r.prefix)
+	}
+	return nil
 }

@@ -85,7 +85,7 @@ func (f *finder) findNodeProblems() {
 		f.checkGPUs(n, g)
 		f.checkDrain(n, g)
 		f.checkKeptNode(n, g)
-		f.checkOutdated(n)
+		f.checkOldNode(n)
 		f.checkBlockedDrain(n)
 	}
 	for reason, set := range unusable {

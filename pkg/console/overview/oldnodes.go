@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
@@ -12,26 +13,52 @@ import (
 
 // This file finds the nodes that are due to be replaced, and says what keeps them.
 
-// checkOutdated reports a node that has drifted or expired, and still runs work.
-func (f *finder) checkOutdated(n *snapshot.Node) {
-	if n.OutdatedSince.IsZero() || n.Interruption != "" || !n.RunsWork() {
+// checkOldNode reports a node that should be replaced, and says what keeps it.
+func (f *finder) checkOldNode(n *snapshot.Node) {
+	k, isKnown := slices.BinarySearchFunc(f.Plan.OldNodes, n.Name, func(o plan.OldNode, name string) int { return cmp.Compare(o.Name, name) })
+	if !isKnown && (n.OutdatedSince.IsZero() || n.Interruption != "" || !n.RunsWork()) {
 		return
 	}
-	p := finding{
-		Class:  ResolvesItself,
-		Since:  n.OutdatedSince,
-		Cause:  message.Format("%s is outdated", message.Node(n.Name).Capitalized()),
-		Effect: message.Format("It is held by %s", f.workloadsOf(n.Pods)),
-		Action: message.Plain("capmgr terminates it when it is empty"),
+	var old plan.OldNode
+	p := finding{Class: ResolvesItself, Since: n.OutdatedSince, Action: message.Plain("capmgr terminates it when it is empty")}
+	if isKnown {
+		old, p.Action = f.Plan.OldNodes[k], message.Plain("capmgr is replacing it")
+	}
+	if old.Obstacle != "" {
+		p.Action = message.Plain("It stays for now, because " + string(old.Obstacle))
+	}
+	id, node := "outdated/", message.Node(n.Name).Capitalized()
+	switch {
+	case old.Saving > 0:
+		id, p.Cause = "expensive/", message.Format("%s costs about %s/h more than necessary", node, old.Saving)
+	case n.AwaitsSuccessor:
+		p.Cause = message.Format("%s is being deleted, and counts against the disruption budget of its NodePool meanwhile", node)
+	case n.OutdatedSince.IsZero():
+		p.Cause = message.Format("%s is about to be drained", node)
+	default:
+		p.Cause = message.Format("%s is outdated", node)
+	}
+	if p.Effect = message.Plain("It is kept warm"); n.RunsWork() {
+		p.Effect = message.Format("It is held by %s", f.workloadsOf(n.Pods))
 	}
 	neverEnds := func(p *snapshot.Pod) bool {
 		g := f.Snapshot.Gang(p.Gang)
 		return !p.BelongsToNode && !p.Terminating && (g == nil || g.IsReplica() || g.Kind == "RayCluster")
 	}
-	if slices.ContainsFunc(n.Pods, neverEnds) {
-		p.Class, p.Help = Wastes, message.Plain("Roll out or restart the workloads that do not end by themselves")
+	if (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds)) {
+		p.Class, p.Help = Wastes, message.Plain(cmp.Or(remedies[old.Obstacle], "Roll out or restart the workloads that do not end by themselves"))
 	}
-	f.add("outdated/"+n.Name, p)
+	f.add(id+n.Name, p)
+}
+
+// remedies has the advice for the obstacles against which a restart does not help, or is not needed.
+var remedies = map[plan.NodeObstacle]string{
+	plan.NotSettled:       "If this lasts, check the newest pods of that workload",
+	plan.HasLastReplica:   "Add a replica, or roll out the service",
+	plan.PodBudgetForbids: "Let the PodDisruptionBudget allow one unavailable pod",
+	plan.NodePoolForbids:  "Check spec.disruption of the NodePool",
+	plan.LimitForbids:     "Leave room for one more node in the limits",
+	plan.NoSuccessor:      "If this lasts, check whether the node groups can launch nodes",
 }
 
 // checkBlockedDrain reports a node that Karpenter cannot delete because capmgr protects some of its pods.

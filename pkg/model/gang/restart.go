@@ -17,22 +17,46 @@ func (i *Info) Restarted() *Info {
 		g.Groups[k].Expected = nil
 	}
 	for _, p := range slices.Concat(i.Running, i.Missing) {
-		successor := *p
-		successor.Gang, successor.Node, successor.Sharing.Groups = g.ID, "", nil
-		if p.Object != nil {
-			successor.Object = new(*p.Object)
-			successor.Object.UID, successor.Object.Spec.NodeName = "", ""
-		}
-		if p.Follows != "" && !p.Expected { // The new pod will follow another first pod. Its class is unknown without the node selector.
-			successor.Class, successor.Object.Spec.NodeSelector = "", maps.Clone(p.Object.Spec.NodeSelector)
-			delete(successor.Object.Spec.NodeSelector, p.Follows)
-		}
-		g.Members = append(g.Members, &successor)
+		g.Members = append(g.Members, successorOf(p))
 	}
 	slices.SortStableFunc(g.Members, func(a, b *snapshot.Pod) int { return a.Rank - b.Rank })
 	again := New(&g)
 	again.RestartOf = i
 	return again
+}
+
+// Moved is like Restarted, but only some running pods are created again. It leaves out the pods that have no node or are leaving anyway,
+// and also returns the new pods.
+func (i *Info) Moved(pods []*snapshot.Pod, isLeaving func(*snapshot.Pod) bool) (again *Info, successors []*snapshot.Pod) {
+	g := *i.Gang
+	g.ID, g.Members = g.ID+restartedSuffix, nil
+	for _, p := range i.Running {
+		if slices.Contains(pods, p) {
+			successors = append(successors, successorOf(p))
+		} else if !isLeaving(p) {
+			g.Members = append(g.Members, p)
+		}
+	}
+	g.Members = append(g.Members, successors...)
+	again = New(&g)
+	again.RestartOf = i
+	slices.SortStableFunc(successors, func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) })
+	return again, successors
+}
+
+// successorOf returns the pending pod that will replace another one.
+func successorOf(p *snapshot.Pod) *snapshot.Pod {
+	successor := *p
+	successor.Gang, successor.Node, successor.Sharing.Groups = p.Gang+restartedSuffix, "", nil
+	if p.Object != nil {
+		successor.Object = new(*p.Object)
+		successor.Object.UID, successor.Object.Spec.NodeName = "", ""
+	}
+	if p.Follows != "" && !p.Expected { // The new pod will follow another first pod. Its class is unknown without the node selector.
+		successor.Class, successor.Object.Spec.NodeSelector = "", maps.Clone(p.Object.Spec.NodeSelector)
+		delete(successor.Object.Spec.NodeSelector, p.Follows)
+	}
+	return &successor
 }
 
 const restartedSuffix = "/restarted"

@@ -16,6 +16,7 @@ const (
 	InstanceInterrupted
 	NodeLeftOver // The instance is from a partial launch, and no work waits for it.
 	NodeHung     // The node has not been ready for a long time, and still has pods.
+	NodeReplaced // The node is empty, and is outdated or has a successor.
 
 	// The remaining causes are for ResizeWorkerGroup and SetMaxReplicas.
 

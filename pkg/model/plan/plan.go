@@ -54,6 +54,10 @@ type Plan struct {
 
 	// KeptFor has the queue for whose minGPUs or CapacityBuffer a node is kept, by the name of the node. The queue pays for it.
 	KeptFor map[string]string `json:"-"`
+	// OldNodes has the nodes that should be replaced, sorted by name.
+	OldNodes []OldNode `json:"-"`
+	// UrgentDeadlines cuts short the drains of Ray pods for which non-preemptible work waits. The key is the UID of the pod.
+	UrgentDeadlines map[string]time.Time `json:"-"`
 
 	// HeldNodes are existing nodes of external autoscalers that gangs need while they wait for the rest of their nodes. It maps the
 	// name of each node to the namespace/name of the CapacityRequest for that rest.

@@ -20,8 +20,8 @@ type BlockedDrain struct {
 	Pods  []*Pod
 }
 
-// drainNotice is how long the owner of work without an end is warned before its protection may be withdrawn.
-const drainNotice = 24 * time.Hour
+// DrainNotice is how long the owner of work without an end is warned before its protection may be withdrawn.
+const DrainNotice = 24 * time.Hour
 
 // ProtectedUntil returns the earliest time at which a gang's pods lose their protection. It is zero if they keep it until the gang ends.
 func (s *Snapshot) ProtectedUntil(g *Gang, d *BlockedDrain) time.Time {
@@ -30,7 +30,7 @@ func (s *Snapshot) ProtectedUntil(g *Gang, d *BlockedDrain) time.Time {
 	case g.IsAbandoned():
 		return d.Since
 	case g.Kind == "RayCluster" || g.IsReplica() || g.End != nil:
-		return d.Since.Add(drainNotice)
+		return d.Since.Add(DrainNotice)
 	}
 	return time.Time{}
 }

@@ -395,6 +395,8 @@ type Pod struct {
 	BelongsToNode bool
 	// BlocksNodeRemoval says why the pod keeps its node from being terminated. It is empty if it does not.
 	BlocksNodeRemoval string
+	// IsPinned is true if its owner has asked autoscalers not to evict the pod.
+	IsPinned bool
 
 	// LosesNode is true for a pod that is terminating on a node whose end has been announced.
 	LosesNode bool

@@ -51,6 +51,8 @@ type Node struct {
 	Interruption string
 	// SparedPods has the UIDs of the pods that stay in spite of the Interruption, because the provider waits for them.
 	SparedPods []string
+	// AwaitsSuccessor is true if these include pods of services, which leave as soon as they have another place.
+	AwaitsSuccessor bool
 	// OutdatedSince is when the node drifted or expired. It is zero if the node is current.
 	OutdatedSince time.Time
 	// BlockedDrain is nil unless the node is being deleted, and waits for pods that capmgr has protected.
@@ -236,7 +238,8 @@ type NodeGroup struct {
 	ObservedBoots    int
 	ProvisionTimeout time.Duration
 
-	ProviderLimits []ProviderLimit // ProviderLimits apply in addition to Max.
+	ProviderLimits []ProviderLimit   // ProviderLimits apply in addition to Max.
+	Disruption     *DisruptionPolicy // Disruption is nil if the provider has no such policy.
 
 	Desired  int  // Desired is the desired size in the cloud. It exceeds the number of instances while another client scales the group up.
 	Updating bool // Updating is true while the cloud replaces instances. It needs the new ones although no pod runs on them yet.
@@ -349,6 +352,8 @@ type CapacityRequest struct {
 	// Warm is true if the nodes were bought to be kept warm. Every gang may use them, and Gang then identifies a queue, a node group or a
 	// CapacityBuffer.
 	Warm bool
+	// Replaces names the node whose place the nodes take, if there is one. Such a request is also Warm, and Gang identifies that node.
+	Replaces string
 
 	Nodes []RequestedNodes // Nodes is sorted by node group.
 

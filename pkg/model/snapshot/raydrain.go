@@ -16,6 +16,8 @@ const (
 	// warningDelay is added to the time for a checkpoint. Ray Train looks for drains every five seconds, and the program then has to
 	// complete its current step.
 	warningDelay = 15 * time.Second
+	// reroutingTime is how long a Serve replica still gets requests after its drain has begun.
+	reroutingTime = 10 * time.Second
 	// killTime is the least time that the kubelet leaves between SIGTERM and SIGKILL.
 	killTime = 2 * time.Second
 	// lossMargin is how long before the loss of a node a drain ends, so that a RayJob is suspended before it can fail.
@@ -26,6 +28,7 @@ const (
 // within the grace period of the pods. A drain for a Spot interruption uses all of the notice, because nobody waits for the node.
 func (s *Snapshot) DrainDeadline(g *Gang, pods []*Pod, urgent bool) time.Time {
 	wait := max(DefaultDrainTime, min(g.Ray.DeclaredCheckpointTime, g.Ray.maxGracePeriod())+warningDelay)
+	wait = max(wait, g.Ray.Program.Serve.ShutdownTime+reroutingTime)
 	if last := s.LastDrainDeadline(pods); !last.IsZero() {
 		wait = last.Sub(s.Now)
 	}
@@ -39,6 +42,11 @@ func (s *Snapshot) DrainDeadline(g *Gang, pods []*Pod, urgent bool) time.Time {
 		wait = min(wait, grace-killTime)
 	}
 	return s.Now.Add(max(0, min(wait, g.Ray.maxGracePeriod())))
+}
+
+// UrgentDeadline returns when the drain of a pod has to end if non-preemptible work begins to wait for it now.
+func (s *Snapshot) UrgentDeadline(p *Pod) time.Time {
+	return s.Now.Add(max(0, p.TerminationGracePeriod()-killTime))
 }
 
 // LastDrainDeadline returns when a drain must end because the cloud takes the node of one of the pods. It is zero if no such time is known.

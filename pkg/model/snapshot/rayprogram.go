@@ -22,6 +22,20 @@ type RayProgram struct {
 	AwaitsGroupSince time.Time
 	// StartsWithGroup is true if the minimum of a stopped RayJob includes the workers that its program turned out to need.
 	StartsWithGroup bool
+	// Serve is zero unless the head has just said how its Serve deployments are doing.
+	Serve ServeStatus
+}
+
+// ServeStatus is what Ray Serve says about its replicas. The readiness of their pods says less, because a pod is ready while its replica is
+// still loading a model.
+type ServeStatus struct {
+	IsKnown bool
+	// IsComplete is true if every deployment has its target number of running replicas.
+	IsComplete bool
+	// IgnoresDrains is true if this version of Ray keeps sending requests to a draining worker.
+	IgnoresDrains bool
+	// ShutdownTime is the longest time that a replica gets to finish its requests.
+	ShutdownTime time.Duration
 }
 
 // RayWork says what the loss of a Ray worker means. With the zero value, the worker can leave alone.
@@ -32,6 +46,8 @@ type RayWork struct {
 	Unit string
 	// IsInLargestGroup is true if the worker has a bundle of the placement group that spans the most workers.
 	IsInLargestGroup bool
+	// HasLastReplica is true if a Serve deployment has no running replica outside the worker and its unit.
+	HasLastReplica bool
 }
 
 // Batch is a range of sizes of a worker group. A placement group starts only when the group has To replicas, so the replicas beyond the

@@ -57,6 +57,8 @@ type Snapshot struct {
 	Promises []Promise `json:"-"`
 	// Relocations holds the pods that were evicted because they fit elsewhere, and that do not run there yet.
 	Relocations []*Relocation
+	// Renewals is keyed by the name of the node that is replaced.
+	Renewals map[string]Renewal
 	// RecentPurchases lists the purchases within the last PurchaseWindow, oldest first.
 	RecentPurchases []RecentPurchase
 	// Spot is what the Spot instances of the node groups have gone through.
@@ -95,8 +97,8 @@ type Snapshot struct {
 
 	SystemNamespace string // SystemNamespace is the namespace for CapacityRequests that belong to no workload.
 
-	// WarmPurchaseAttempts counts the purchases made so far to keep nodes warm. The key is the UID of the queue, node group or
-	// CapacityBuffer.
+	// WarmPurchaseAttempts counts the purchases made so far to keep nodes warm. The key is the UID of the queue, node group,
+	// CapacityBuffer or replaced node.
 	WarmPurchaseAttempts map[string]int32
 
 	// WorkBudget limits how many nodes and victims one decision evaluates before it stops looking for victims and for nodes to buy. 0 means

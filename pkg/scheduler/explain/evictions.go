@@ -76,6 +76,18 @@ func ToConsolidate(g *gang.Info, n *snapshot.Node, price snapshot.Dollars) messa
 	return message.Format("to terminate %s, which costs %s/h, because its pods fit elsewhere", message.NodeUsedBy(g.Namespace, n.Name), price)
 }
 
+// ToReplaceNode is for pods whose next nodes are ready. saving is 0 unless money is the reason.
+func ToReplaceNode(g *gang.Info, n *snapshot.Node, saving snapshot.Dollars) message.Text {
+	node := message.NodeUsedBy(g.Namespace, n.Name)
+	switch {
+	case saving > 0:
+		return message.Format("to move off %s, which saves %s/h", node, saving)
+	case n.OutdatedSince.IsZero():
+		return message.Format("to move off %s, which is about to go", node)
+	}
+	return message.Format("to move off %s, which is outdated", node)
+}
+
 // Interrupted is for pods that lose their node or their shared GPU.
 func Interrupted(g *gang.Info, n *snapshot.Node) message.Text {
 	node := message.NodeUsedBy(g.Namespace, n.Name)

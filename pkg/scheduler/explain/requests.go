@@ -19,6 +19,8 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 	switch cause {
 	case facts.KeptWarm:
 		return "NodesUsable", message.Format("%s, and kept warm", usableText(p))
+	case facts.ReplacesNode:
+		return "NodesUsable", message.Format("%s, and can take over from the old node", usableText(p))
 	case facts.GangRuns:
 		return "GangPlaced", message.Plain("the gang was placed")
 	case facts.GangGone:

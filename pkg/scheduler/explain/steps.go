@@ -52,6 +52,11 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeHung:
 		return message.Format("not ready for %s (scheduling.unreadyNodeTimeout)", s.Limits.UnreadyNodeTimeout)
+	case plan.NodeReplaced:
+		if n.OutdatedSince.IsZero() {
+			return message.Plain("empty, and replaced by other nodes")
+		}
+		return message.Plain("outdated and empty")
 	case plan.NodeCordoned:
 		return message.Plain("cordoned and empty, and work waits for its replacement")
 	case plan.NodeGivesWay:

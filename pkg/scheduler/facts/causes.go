@@ -50,6 +50,7 @@ type RequestCause int
 const (
 	NodesUsable RequestCause = iota
 	KeptWarm
+	ReplacesNode
 	GangRuns
 	GangGone
 	GangBlocked // This cause comes with a Result.

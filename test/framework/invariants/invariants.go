@@ -190,6 +190,12 @@ func (w *objects) hasToLeave(p *corev1.Pod) bool {
 	return n != nil && (n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, isInterruption)) || w.lostHolder[p.UID]
 }
 
+// replacesNodes reports whether an eviction only moves pods, for no other gang, to nodes that already exist.
+func (w *objects) replacesNodes(e plan.Evict) bool {
+	isMissing := func(at snapshot.Place) bool { return w.Node(at.Node.Name) == nil }
+	return e.Relocates && e.Beneficiary.UID == "" && len(e.Destinations) == len(e.Pods) && !slices.ContainsFunc(e.Destinations, isMissing)
+}
+
 // checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted
 // completely.
 func (w *objects) checkEviction(e plan.Evict) error {
@@ -231,7 +237,7 @@ func (w *objects) checkEviction(e plan.Evict) error {
 		case e.Whole && left > 0:
 			errs = append(errs, fmt.Errorf("%s is evicted completely, but %d pods of group %s remain",
 				e.Gang, left, g.Name))
-		case !e.Whole && deleted > 0 && left < g.Min:
+		case !e.Whole && deleted > 0 && left < g.Min && !w.replacesNodes(e):
 			errs = append(errs, fmt.Errorf("%s keeps %d of %d pods of group %s and is not evicted completely",
 				e.Gang, left, g.Min, g.Name))
 		}
@@ -308,8 +314,9 @@ func (w *objects) checkTermination(s plan.TerminateNode, g *simulate.Group, i *s
 			minimum = max(minimum, int(c.MinNodes))
 		}
 	}
-	broken := s.Unusable || s.Node == "" && w.provisionTimedOut(g, i) // A broken instance does not count towards the minimum.
-	if len(g.Instances)-1 < minimum && !broken {
+	broken := s.Unusable || s.Node == "" && w.provisionTimedOut(g, i)                   // A broken instance does not count towards the minimum.
+	goesFirst := !i.OutdatedAt.IsZero() && s.Interrupted && len(g.Instances) == minimum // There is no room for its successor.
+	if len(g.Instances)-1 < minimum && !broken && !goesFirst {
 		return fmt.Errorf("terminating %s leaves node group %s below its minimum of %d", i.ID, g.Name, minimum)
 	}
 	for _, r := range w.OpenRequests() {

@@ -1,0 +1,43 @@
+package snapshot
+
+import (
+	"slices"
+	"time"
+)
+
+// Renewal is what has been bought to take the place of one node. It follows from the CapacityRequests that the node owns, so a restart
+// cannot lose it.
+type Renewal struct {
+	// Successors has the IDs of the instances that were launched for the node. Some may no longer exist.
+	Successors []string
+	// IsOpen is true while some of them are on their way.
+	IsOpen bool
+	// Rounds counts how often instances were launched for the node, and LastRound is when they were last requested.
+	Rounds    int
+	LastRound time.Time
+}
+
+// DisruptionPolicy is what a NodePool allows at present. All node groups of the NodePool share the numbers.
+type DisruptionPolicy struct {
+	NodePool string
+	// Outdated and Expensive are how many more nodes may be replaced at a time for each reason.
+	Outdated, Expensive int
+	// ConsolidateAfter is how long pods must have run before they are moved to save money.
+	ConsolidateAfter time.Duration
+}
+
+// IsSuccessor reports whether an instance was launched to replace a node that still exists.
+func (s *Snapshot) IsSuccessor(instance string) bool {
+	for node, r := range s.Renewals {
+		if slices.Contains(r.Successors, instance) && s.Node(node) != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// KeepsNodesWarm reports whether somebody has asked for empty nodes that may be in a node group.
+func (s *Snapshot) KeepsNodesWarm(g *NodeGroup) bool {
+	return g.Min > 0 || s.anyQueue(func(l *PurchaseLimits) bool { return l.MinGPUs > 0 }) ||
+		slices.ContainsFunc(s.Buffers, func(b Buffer) bool { return !b.IsDefault() })
+}

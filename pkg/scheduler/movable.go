@@ -1,0 +1,238 @@
+package scheduler
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+)
+
+// This file says which work survives the replacement of its node, and when it may be moved.
+
+const (
+	// settlingTime is how long a pod must have run before another one of its workload moves.
+	// A pod without a readiness probe is ready until it crashes.
+	settlingTime = time.Minute
+	// modelLoadingTime replaces it if Ray Serve runs replicas, but does not say whether they serve.
+	modelLoadingTime = minConsolidationAge
+)
+
+// findParts finds what has to move off a node. A node that can stay is left only if it becomes empty, because it is paid for otherwise.
+func (rn *renewer) findParts(r *renewal) plan.NodeObstacle {
+	if r.node.RemovalBlocked != "" && !r.isEnding {
+		return plan.IsProtected
+	}
+	var skipped plan.NodeObstacle
+	for _, p := range r.node.Pods {
+		if (p.BelongsToNode && p.BlocksNodeRemoval == "") || rn.leaves(p, r) {
+			continue
+		}
+		v, obstacle := rn.partWith(p, r)
+		switch {
+		case obstacle == "":
+			r.parts = append(slices.DeleteFunc(r.parts, func(o *preempt.Victim) bool { return v.Whole && o.Gang == v.Gang }), v)
+		case r.isEnding:
+			skipped = obstacle
+		default:
+			return obstacle
+		}
+	}
+	rn.findEmptiedNodes(r)
+	if len(r.parts) == 0 {
+		return skipped
+	}
+	for _, v := range r.parts {
+		if obstacle := rn.obstacleToMove(v); obstacle != "" && !r.hasBegun {
+			return obstacle
+		}
+	}
+	if r.isEnding {
+		return ""
+	}
+	return rn.obstacleOfAge(r)
+}
+
+// leaves reports whether a pod is gone by the end of a renewal.
+func (rn *renewer) leaves(p *snapshot.Pod, r *renewal) bool {
+	return p.GoesSoon() || rn.victims.IsEvicted(p) || rn.leaving[p] ||
+		slices.ContainsFunc(r.parts, func(v *preempt.Victim) bool { return v.Gang.ID == p.Gang && (v.Whole || slices.Contains(v.Pods, p)) })
+}
+
+func (rn *renewer) findEmptiedNodes(r *renewal) {
+	isCounted := func(o *renewal) bool { return slices.Contains(o.emptied, r.node) }
+	if !slices.ContainsFunc(rn.active, isCounted) {
+		r.emptied = []*snapshot.Node{r.node}
+	}
+	stays := func(p *snapshot.Pod) bool { return !p.BelongsToNode && !rn.leaves(p, r) }
+	for _, v := range r.parts {
+		for _, p := range v.Pods {
+			n := rn.nodes.ByName[p.Node]
+			if n != nil && rn.market.WouldTerminate(n) && !slices.Contains(r.emptied, n.Node) && !slices.ContainsFunc(n.Pods, stays) {
+				r.emptied = append(r.emptied, n.Node)
+			}
+		}
+	}
+}
+
+// partWith returns the pods that move together with one pod, or the reason why it has to stay.
+func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obstacle plan.NodeObstacle) {
+	g := rn.gangs[p.Gang]
+	switch {
+	case g == nil:
+		return nil, plan.HasOtherPods
+	case p.Terminating:
+		return nil, plan.NotSettled
+	case g.StaysUp:
+		v, obstacle = rn.partOfService(g, p, r)
+	case r.isEnding:
+	case canLeaveAlone(g, p):
+		v = preempt.PartWith(g, p)
+	case rn.mayRestart(g, p, r):
+		v = preempt.WholeOf(g)
+	}
+	switch {
+	case obstacle != "":
+		return nil, obstacle
+	case v == nil || (!r.isEnding && !rn.preemption.MayMove(v)):
+		return nil, plan.WouldNotSurvive
+	case !v.Whole && !r.isEnding && slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return !isDispensable(g, o) }):
+		return nil, plan.WouldNotSurvive
+	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return o.IsPinned }):
+		return nil, plan.IsProtected
+	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return rn.leaving[o] || rn.victims.IsEvicted(o) }):
+		return nil, plan.AwaitsTurn
+	}
+	return v, ""
+}
+
+func isRayWorker(g *gang.Info, p *snapshot.Pod) bool {
+	grp := g.Group(p.Group)
+	return grp != nil && grp.Workers != nil
+}
+
+// isDispensable reports whether a pod is a Ray worker that is not known to run anything which would be lost. Ray calls a worker idle while a
+// program such as torchrun uses its GPUs.
+func isDispensable(g *gang.Info, p *snapshot.Pod) bool {
+	runsOtherWork := p.RayNode != nil && (p.RayNode.HasDriver || (p.GPUsInUse && !p.RayNode.IdleSince.IsZero()))
+	return isRayWorker(g, p) && !p.IsFragile() && !runsOtherWork
+}
+
+// canLeaveAlone reports whether a Ray program goes on without a worker. Nobody waits for this move, so it takes more evidence than a
+// preemption does: the manifest never decides for a RayJob, or for a cluster whose head fails to answer.
+func canLeaveAlone(g *gang.Info, p *snapshot.Pod) bool {
+	if !isDispensable(g, p) || g.Ray.NeedsAllPodsToStart {
+		return false
+	}
+	if g.Ray.Program.IsReported {
+		return g.RayAnswers()
+	}
+	wasAsked := g.RayAnswers() || (g.Ray.Status != nil && !g.Ray.Status.UnreachableSince.IsZero())
+	if !g.Ray.Program.ToleratesLoss && (wasAsked || g.RunsRayJob()) {
+		return false
+	}
+	grp, running := g.Group(p.Group), 0
+	for _, o := range g.Running {
+		if o.Group == p.Group {
+			running++
+		}
+	}
+	return !grp.NotElastic && running-grp.Workers.Hosts >= grp.Min
+}
+
+// mayRestart reports whether a gang may be restarted as a whole, because it saves checkpoints or the configured consolidation covers it.
+func (rn *renewer) mayRestart(g *gang.Info, p *snapshot.Pod, r *renewal) bool {
+	saves := g.CheckpointInterval > 0 || preempt.SavesWhenEvicted(g, p)
+	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted
+	return (saves && resumes && rn.snapshot.Limits.MovesCheckpointedWork) || rn.isConsolidated(g, r)
+}
+
+func (rn *renewer) isConsolidated(g *gang.Info, r *renewal) bool {
+	return r.saving > 0 && rn.fleet.isExpensive(r.node) && g.IsSinglePod() && !g.NonPreemptible && !g.LacksQuota &&
+		g.Running[0].BlocksNodeRemoval == ""
+}
+
+// partOfService returns the replica to which a pod belongs. If its node goes anyway, even the last replica gains from a prepared place.
+func (rn *renewer) partOfService(g *gang.Info, p *snapshot.Pod, r *renewal) (*preempt.Victim, plan.NodeObstacle) {
+	if g.Kind != "RayCluster" {
+		isOther := func(o *gang.Info) bool { return o != g }
+		if r.isEnding || slices.ContainsFunc(rn.gangsOfService(g), isOther) || rn.isConsolidated(g, r) {
+			return preempt.WholeOf(g), ""
+		}
+		return nil, plan.HasLastReplica
+	}
+	v, serve := preempt.PartWith(g, p), g.Ray.Program.Serve
+	isPeer := func(o *snapshot.Pod) bool {
+		return o.Group == p.Group && !o.IsIdleRayNode() && !slices.Contains(v.Pods, o)
+	}
+	isLast := !p.IsIdleRayNode() && !slices.ContainsFunc(g.Members, isPeer)
+	if serve.IsKnown {
+		isLast = slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return o.RayWork.HasLastReplica })
+	}
+	switch {
+	case r.isEnding:
+	case !isRayWorker(g, p):
+		return nil, plan.HasRayHead
+	case isLast && (!r.hasBegun || rn.isSettled(g)): // The other replica may just have been moved.
+		return nil, plan.HasLastReplica
+	case serve.IgnoresDrains && r.saving > 0:
+		return nil, plan.LosesTooMuch
+	}
+	return v, ""
+}
+
+// serviceOf returns the UID of the object that has all replicas of a service.
+func serviceOf(g *gang.Info) string { return cmp.Or(g.RootOwner.UID, g.UID) }
+
+func (rn *renewer) gangsOfService(g *gang.Info) []*gang.Info {
+	if rn.services == nil {
+		rn.services = map[string][]*gang.Info{}
+		for _, o := range rn.ordered {
+			if o.StaysUp && len(o.Members) > 0 {
+				rn.services[serviceOf(o)] = append(rn.services[serviceOf(o)], o)
+			}
+		}
+	}
+	return rn.services[serviceOf(g)]
+}
+
+// obstacleToMove says why a part that can be moved has to wait.
+func (rn *renewer) obstacleToMove(v *preempt.Victim) plan.NodeObstacle {
+	gangs := []*gang.Info{v.Gang}
+	if v.Gang.StaysUp {
+		gangs = rn.gangsOfService(v.Gang)
+	}
+	isMoving := slices.ContainsFunc(rn.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(v.Gang, r) })
+	isUpgrading := v.Gang.Kind == "RayCluster" && len(gangs) > 1
+	switch {
+	case isMoving || isUpgrading:
+		return plan.AwaitsTurn
+	case slices.ContainsFunc(gangs, func(g *gang.Info) bool { return !rn.isSettled(g) }):
+		return plan.NotSettled
+	case rn.preemption.IsBlocked(v):
+		return plan.PodBudgetForbids
+	}
+	return ""
+}
+
+// isSettled reports whether a gang works, and none of its pods is coming or going.
+func (rn *renewer) isSettled(g *gang.Info) bool {
+	o, program := rn.outcomes[g], &g.Ray.Program
+	isChanging := rn.victims.OfGang[g.ID] > 0 || (o != nil && (len(o.Bind) > 0 || o.Units > 0))
+	if isChanging || !g.HasMinimum || g.Finishing || g.Failure != nil || (program.Serve.IsKnown && !program.Serve.IsComplete) {
+		return false
+	}
+	age := settlingTime
+	if program.Serves && !program.Serve.IsKnown {
+		age = modelLoadingTime
+	}
+	return !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool {
+		// A worker of a RayService is never ready unless it has a replica.
+		works := !p.Failing && (p.Ready || program.Serve.IsKnown || p.IsIdleRayNode())
+		isNew := !rn.hasPassed(p.Started.Add(age))
+		return p.Node != "" && (p.Terminating || !works || isNew)
+	})
+}

@@ -1,0 +1,190 @@
+package scheduler
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+)
+
+// A node is replaced by buying first and moving afterwards. Each decision tries out where the node's pods would run if they were evicted.
+// If that takes new nodes, it buys them. If these are booting, it keeps them. If they are usable, it moves the pods, one part of each
+// workload at a time. Nothing is remembered in between, so a successor that is no longer needed becomes idle like any other node.
+
+const (
+	// maxRenewals is how many nodes are replaced at a time, apart from those that go anyway.
+	maxRenewals = 3
+	// maxRenewalTrials limits for how many nodes one decision searches.
+	maxRenewalTrials = 8
+)
+
+// renewer replaces the nodes that are outdated, about to go, or needlessly expensive.
+type renewer struct {
+	*decision
+	finder *finder
+	spot   *spotFilter
+	fleet  *fleet
+
+	// warm has the empty outdated nodes that need a successor, with the queue for which each is kept.
+	warm map[*snapshot.Node]string
+	// active has the renewals that are under way.
+	active []*renewal
+	trials int
+	// leaving has the pods that these will move.
+	leaving map[*snapshot.Pod]bool
+	// requests buys the successors of one node. The next decision sees them, and may buy for the next node.
+	requests []plan.Step
+	// services has the gangs of each service. It is nil until it is needed.
+	services map[string][]*gang.Info
+}
+
+// renewal is the replacement of one node.
+type renewal struct {
+	node  *snapshot.Node
+	group *snapshot.NodeGroup
+	// isEnding is true if the node goes whether it is replaced or not.
+	isEnding bool
+	// saving is per hour. It is 0 unless money is the reason.
+	saving snapshot.Dollars
+	// hasBegun is true if successors have recently been bought.
+	hasBegun bool
+
+	// parts has what has to move, and emptied the nodes that are empty afterwards.
+	parts   []*preempt.Victim
+	emptied []*snapshot.Node
+	// moves is empty until all destinations are usable.
+	moves []facts.Eviction
+}
+
+// renew takes the next step for each node that should be replaced. It comes after the turns, so waiting work always goes first.
+func (rn *renewer) renew() {
+	if rn.market == nil || rn.snapshot.Limits.KeepsOutdatedNodes {
+		return
+	}
+	checkpoint := rn.journal.Checkpoint()
+	for _, r := range rn.candidates() {
+		before := rn.journal.Checkpoint()
+		obstacle := rn.advance(r)
+		if obstacle == "" {
+			rn.active = append(rn.active, r)
+		} else {
+			rn.journal.Rollback(before)
+		}
+		if obstacle != notCheaper {
+			rn.plan.OldNodes = append(rn.plan.OldNodes, plan.OldNode{Name: r.node.Name, Saving: r.saving, Obstacle: obstacle})
+		}
+	}
+	rn.journal.Rollback(checkpoint) // Most of the pods keep running for now.
+	slices.SortFunc(rn.plan.OldNodes, func(a, b plan.OldNode) int { return cmp.Compare(a.Name, b.Name) })
+	rn.market.CountSuccessors(rn.requests)
+	rn.plan.Steps = append(rn.plan.Steps, rn.requests...)
+	for _, r := range rn.active {
+		for _, e := range r.moves {
+			rn.move(e)
+		}
+	}
+}
+
+// advance plans a renewal. If that is not possible, it returns why, and the caller has to roll back.
+func (rn *renewer) advance(r *renewal) plan.NodeObstacle {
+	defer r.node.BlamePanic()
+	if obstacle := rn.findParts(r); obstacle != "" {
+		return obstacle
+	}
+	_, isWarm := rn.warm[r.node]
+	if len(r.parts) == 0 && !isWarm { // All of its pods are leaving.
+		return ""
+	}
+	if obstacle := rn.obstacleToTurn(r); obstacle != "" {
+		return obstacle
+	}
+	if isWarm {
+		return rn.renewWarm(r)
+	}
+	if rn.trials++; rn.trials > maxRenewalTrials || rn.isTruncated() {
+		rn.requeueAt(rn.now.Truncate(time.Minute).Add(time.Minute))
+		return plan.AwaitsTurn
+	}
+	return rn.findSuccessors(r)
+}
+
+// obstacleToTurn applies the limits on how many nodes are replaced at a time. A gang that has more nodes than its NodePool allows can
+// only move as a whole, so it goes alone.
+func (rn *renewer) obstacleToTurn(r *renewal) plan.NodeObstacle {
+	if r.isEnding {
+		return ""
+	}
+	policy, others, inPool := r.group.Disruption, 0, 0
+	for _, o := range rn.active {
+		if o.isEnding || len(o.emptied) == 0 {
+			continue
+		}
+		if others++; policy != nil && o.group.Disruption != nil && o.group.Disruption.NodePool == policy.NodePool {
+			inPool += len(o.emptied)
+		}
+		if rn.takeTurns(r, o) {
+			return plan.AwaitsTurn
+		}
+	}
+	allowed := math.MaxInt
+	if policy != nil {
+		if allowed = policy.Outdated; r.saving > 0 {
+			allowed = policy.Expensive
+		}
+	}
+	switch {
+	case allowed == 0:
+		return plan.NodePoolForbids
+	case others >= maxRenewals || (inPool > 0 && inPool+len(r.emptied) > allowed):
+		return plan.AwaitsTurn
+	}
+	return ""
+}
+
+// takeTurns reports whether one renewal waits for another. A service gets its next node only when the last one has proved to work, and
+// so does a group with warm nodes.
+func (rn *renewer) takeTurns(r, other *renewal) bool {
+	if _, isWarm := rn.warm[r.node]; isWarm || r.group.Min > 0 {
+		if r.group == other.group {
+			return true
+		}
+	}
+	return slices.ContainsFunc(r.parts, func(v *preempt.Victim) bool {
+		return v.Gang.StaysUp && slices.ContainsFunc(other.parts, func(o *preempt.Victim) bool { return serviceOf(o.Gang) == serviceOf(v.Gang) })
+	})
+}
+
+// obstacleToPurchase says why no successors may be bought for a node in this decision, apart from the limits and the cloud.
+func (rn *renewer) obstacleToPurchase(r *renewal) plan.NodeObstacle {
+	switch earlier := rn.snapshot.Renewals[r.node.Name]; {
+	case earlier.IsOpen || len(rn.requests) > 0:
+		return plan.AwaitsTurn
+	case !rn.hasPassed(scaling.NextRenewal(earlier)):
+		return plan.NoSuccessor
+	case len(rn.failed) > 0: // Only the next decision knows the back-offs.
+		return plan.AwaitsTurn
+	}
+	for _, o := range rn.outcomes {
+		if o.Purchase != nil && o.Purchase.Pods() != nil { // The cloud may not have enough for both.
+			return plan.AwaitsTurn
+		}
+	}
+	return ""
+}
+
+// move evicts a part unless its workload has to recover from an earlier move first.
+func (rn *renewer) move(e facts.Eviction) {
+	checkpoint, before := rn.journal.Checkpoint(), rn.victims.Evicted
+	if rn.obstacleToMove(e.Victim) != "" || !rn.preemption.Move([]*preempt.Victim{e.Victim}) || rn.finder.evictsTooMany(before) {
+		rn.journal.Rollback(checkpoint)
+		return
+	}
+	rn.evictions = append(rn.evictions, e)
+}

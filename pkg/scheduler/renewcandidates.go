@@ -1,0 +1,153 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
+
+// maintenanceLead is how long before a scheduled drain the services on a node get other nodes.
+const maintenanceLead = time.Hour
+
+// candidates returns the nodes that should be replaced, in the order in which they get their turn.
+func (rn *renewer) candidates() (all []*renewal) {
+	for _, n := range rn.nodes.Notable {
+		g := rn.snapshot.NodeGroup(n.Group)
+		_, isWarm := rn.warm[n]
+		switch {
+		case g == nil || !scaling.MayShrink(g):
+		case n.AwaitsSuccessor || (!n.DrainAt.IsZero() && rn.runsService(n) && rn.hasPassed(n.DrainAt.Add(-maintenanceLead))):
+			all = append(all, &renewal{node: n, group: g, isEnding: true})
+		case isOutdated(n) && worksOn(n) && (isWarm || n.RunsWork()):
+			all = append(all, &renewal{node: n, group: g})
+		}
+	}
+	if all = append(all, rn.expensiveNodes()...); len(all) == 0 {
+		return nil
+	}
+	rn.leaving = map[*snapshot.Pod]bool{}
+	if len(all) > maxRenewalTrials { // Nodes whose trials always fail must not keep the others from being tried.
+		first := int(rn.now.Unix()/60) * maxRenewalTrials % len(all)
+		all = slices.Concat(all[first:], all[:first])
+	}
+	for _, r := range all {
+		earlier := rn.snapshot.Renewals[r.node.Name]
+		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.lastProgress(earlier).Add(maxIdleForRetry)))
+	}
+	rank := func(r *renewal) int {
+		isDraining := slices.ContainsFunc(r.node.Pods, func(p *snapshot.Pod) bool { return p.GoesSoon() || rn.victims.IsEvicted(p) })
+		return slices.Index([]bool{r.hasBegun, isDraining, r.isEnding, r.saving == 0, true}, true)
+	}
+	slices.SortStableFunc(all, func(a, b *renewal) int { return rank(a) - rank(b) })
+	return all
+}
+
+// worksOn reports whether a node keeps running its pods for the time being. It may be cordoned.
+func worksOn(n *snapshot.Node) bool {
+	return n.Interruption == "" && !n.Draining && n.NotReadySince.IsZero()
+}
+
+func (rn *renewer) runsService(n *snapshot.Node) bool {
+	return worksOn(n) && slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return rn.gangs[p.Gang] != nil && rn.gangs[p.Gang].StaysUp })
+}
+
+// successorsOf returns the usable nodes that a renewal has bought.
+func (rn *renewer) successorsOf(r snapshot.Renewal) (nodes []*placement.Node) {
+	for _, id := range r.Successors {
+		for _, g := range rn.snapshot.NodeGroups {
+			if i := g.Instance(id); i != nil && rn.nodes.ByName[i.Node] != nil {
+				nodes = append(nodes, rn.nodes.ByName[i.Node])
+			}
+		}
+	}
+	return nodes
+}
+
+// lastProgress returns when a renewal last bought successors, or a pod started on one of them.
+func (rn *renewer) lastProgress(r snapshot.Renewal) time.Time {
+	last := r.LastRound
+	for _, n := range rn.successorsOf(r) {
+		for _, p := range n.Pods {
+			if p.Started.After(last) {
+				last = p.Started
+			}
+		}
+	}
+	return last
+}
+
+// load is what decides whether the pods of a node would cost less elsewhere. Most nodes of a large cluster share it with others.
+type load struct {
+	group, zone, queue, class string
+	request, largest          snapshot.Resources
+	suitsSpot                 bool
+}
+
+// expensiveNodes returns the nodes whose pods seem to cost less on new ones. Only a trial can confirm that.
+func (rn *renewer) expensiveNodes() (all []*renewal) {
+	savings := map[load]snapshot.Dollars{}
+	for _, g := range rn.snapshot.NodeGroups {
+		if !scaling.MayShrink(g) || len(g.Instances) == 0 || rn.market.Limits.Nodes(g.Name) <= g.Min || !rn.market.MayUndercut(g) {
+			continue
+		}
+		for k := range g.Instances {
+			n := rn.nodes.ByName[g.Instances[k].Node]
+			if n == nil || g.Instances[k].Reserved || !n.JustWorks() {
+				continue
+			}
+			l, largest := rn.loadOf(n.Node)
+			saving, isKnown := savings[l]
+			if !isKnown && largest != nil {
+				var retry time.Time
+				saving, retry = rn.trialPurchase(rn.gangs[largest.Gang]).SavingOn(n.Node, largest, l.request, l.suitsSpot)
+				savings[l] = saving
+				rn.requeueAt(retry)
+			}
+			if earlier := rn.snapshot.Renewals[n.Name]; saving == 0 && (earlier.IsOpen || slices.ContainsFunc(rn.successorsOf(earlier), (*placement.Node).IsVacant)) {
+				saving = g.Price // The successor may have been the last instance on sale. The trial finds the true amount.
+			}
+			if saving > 0 {
+				all = append(all, &renewal{node: n.Node, group: g, saving: saving})
+			}
+		}
+	}
+	return all
+}
+
+// loadOf also returns the largest pod of a gang on the node, or nil if there is none.
+func (rn *renewer) loadOf(n *snapshot.Node) (l load, largest *snapshot.Pod) {
+	l = load{group: n.Group, zone: n.Zone, suitsSpot: rn.spot.shunned != nil}
+	for _, p := range n.Pods {
+		if p.BelongsToNode {
+			continue
+		}
+		g := rn.gangs[p.Gang]
+		l.request, l.suitsSpot = l.request.Add(p.Request), l.suitsSpot && g != nil && rn.suitsSpot(g, p)
+		if g != nil && (largest == nil || p.Request.Compare(l.largest) > 0) {
+			largest, l.largest, l.class, l.queue = p, p.Request, p.Class, g.Queue
+		}
+	}
+	return l, largest
+}
+
+// suitsSpot reports whether the successor of a running pod could choose a Spot node.
+func (rn *renewer) suitsSpot(g *gang.Info, p *snapshot.Pod) bool {
+	switch {
+	case g.ResilienceOf(p.Group, false).SuitsSpot():
+		return true
+	case !g.ResilienceOf(p.Group, true).SuitsSpot():
+		return false
+	}
+	lacking := g.SafeMinimum(g.Group(p.Group))
+	for k := 0; k < len(g.Running) && lacking > 0 && len(g.Running) > g.MinMember(); k++ {
+		o := g.Running[k]
+		if n := rn.nodes.ByName[o.Node]; n != nil && o.Group == p.Group && o.Node != p.Node && !rn.snapshot.IsSpot(n.Node) {
+			lacking--
+		}
+	}
+	return lacking == 0
+}

@@ -1,0 +1,101 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
+
+// This file weighs a move against what it gains.
+
+const (
+	// savingMargin is how many times its cost a move must be expected to save. How long the work goes on is usually a guess.
+	savingMargin = 2
+	// outdatedMargin is how many times as long as it loses a job must be expected to go on, to be restarted for an outdated node.
+	outdatedMargin = 4
+)
+
+// notCheaper is the obstacle of a node that only seemed to be needlessly expensive.
+const notCheaper plan.NodeObstacle = "no other nodes cost less"
+
+// obstacleOfAge says whether the work on a node is too young for a move, or too near its end. It spares most nodes a trial.
+func (rn *renewer) obstacleOfAge(r *renewal) plan.NodeObstacle {
+	for _, v := range r.parts {
+		least := max(r.group.ScaleDownAfterIdle, rn.queues.Of(v.Gang.Queue).MinRuntime)
+		if !v.Gang.StaysUp {
+			least = max(least, minConsolidationAge)
+		}
+		if policy := r.group.Disruption; policy != nil && r.saving > 0 {
+			least = max(least, policy.ConsolidateAfter)
+		}
+		if v.Started.IsZero() || !rn.hasPassed(v.Started.Add(least)) {
+			return plan.JustStarted
+		}
+		endsSoon := gang.Remaining(v.Gang.Gang, v.Pods[0], rn.now) < max(time.Hour, outdatedMargin*rn.preemption.TimeLostByMove(v))
+		if r.saving == 0 && !r.hasBegun && !v.Gang.StaysUp && endsSoon {
+			return rn.notYetWorthIt()
+		}
+	}
+	if r.saving > 0 && len(r.emptied) == 1 && !rn.paysOff(r, r.group.Price, 0) {
+		return rn.notYetWorthIt()
+	}
+	return ""
+}
+
+// notYetWorthIt asks for another look later, because work is expected to go on the longer the older it is.
+func (rn *renewer) notYetWorthIt() plan.NodeObstacle {
+	rn.requeueAt(rn.now.Truncate(minConsolidationAge).Add(minConsolidationAge))
+	return plan.LosesTooMuch
+}
+
+// paysOff reports whether an hourly saving outweighs the work that a renewal loses, and the given cost of its overlap. The margin applies
+// only at the beginning, so that a later decision does not give up the nodes that were bought.
+func (rn *renewer) paysOff(r *renewal, saving, overlap snapshot.Dollars) bool {
+	cost, remaining := inDollars(overlap), time.Duration(0)
+	onNode := rates{node: r.node.Allocatable, hourly: inDollars(r.group.PriceIn(r.node.Zone))}
+	for _, v := range r.parts {
+		largest := slices.MaxFunc(v.Pods, func(a, b *snapshot.Pod) int { return a.Request.Compare(b.Request) })
+		remaining = max(remaining, gang.Remaining(v.Gang.Gang, largest, rn.now))
+		cost += onNode.ofLoss(v.AtStake.Dominant().Only(v.AtStake), rn.preemption.TimeLostByMove(v))
+	}
+	if !r.hasBegun {
+		cost *= savingMargin
+	}
+	return inDollars(saving)*remaining.Hours() > cost
+}
+
+// obstacleOfPrice compares the nodes that a trial has found with the present ones, and corrects the estimated saving.
+func (rn *renewer) obstacleOfPrice(r *renewal, t *trial) plan.NodeObstacle {
+	var before, after, risk, overlap snapshot.Dollars
+	prices := rn.trialPurchase(r.parts[0].Gang)
+	for _, n := range r.emptied {
+		if !slices.Contains(t.nodes, rn.nodes.ByName[n.Name]) {
+			before += prices.PriceOfNode(n)
+		}
+	}
+	for _, n := range t.nodes {
+		if !n.RunsWork() {
+			after += prices.PriceOfNode(n.Node)
+		}
+		if n.Availability == placement.Purchased {
+			risk -= prices.PriceOfNode(n.Node)
+			overlap += prices.PriceOfNode(n.Node).For(rn.snapshot.NodeGroup(n.Group).ExpectedBootTime)
+		}
+	}
+	for _, p := range t.purchases {
+		risk += p.HourlyPrice()
+	}
+	switch risk = max(0, risk); {
+	case !scaling.IsClearlyLess(after, before) || after+risk >= before:
+		return notCheaper
+	case !rn.paysOff(r, before-after-risk, overlap):
+		return rn.notYetWorthIt()
+	}
+	r.saving = before - after
+	return ""
+}

@@ -1,0 +1,171 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// trial is where the parts of a renewal would run.
+type trial struct {
+	// destinations has the places of each part, and nodes has all of their nodes.
+	destinations [][]snapshot.Place
+	nodes        []*placement.Node
+	purchases    []*scaling.Purchase
+	requests     []plan.Step
+}
+
+// findSuccessors places the successors of all parts, and then buys, keeps or uses their nodes.
+func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
+	if r.saving > 0 && rn.getsNewWork(r.node) {
+		return plan.JustStarted
+	}
+	for _, v := range r.parts {
+		for _, p := range v.Pods {
+			rn.nodes.Evict(p, 1)
+			rn.leaving[p] = true
+			rn.journal.Record(func() { delete(rn.leaving, p) })
+		}
+	}
+	slices.SortStableFunc(r.parts, func(a, b *preempt.Victim) int { return b.Request.Compare(a.Request) })
+	t := &trial{}
+	for k := range r.parts {
+		if obstacle := rn.placeSuccessors(r, r.parts[k:], t); obstacle != "" {
+			return obstacle
+		}
+	}
+	if r.saving > 0 {
+		if obstacle := rn.obstacleOfPrice(r, t); obstacle != "" {
+			return obstacle
+		}
+	}
+	if len(t.requests) > 0 {
+		if obstacle := rn.obstacleToRequests(r, t); obstacle != "" {
+			return obstacle
+		}
+		rn.requests = t.requests
+	}
+	areUsable := true
+	for _, n := range t.nodes {
+		rn.awaitedNodes = append(rn.awaitedNodes, n.Name, n.InstanceID)
+		areUsable = areUsable && n.Availability == placement.Free
+	}
+	for k := 0; k < len(r.parts) && areUsable; k++ {
+		reason := explain.ToReplaceNode(r.parts[k].Gang, r.node, r.saving)
+		r.moves = append(r.moves, facts.Eviction{Victim: r.parts[k], Relocates: true, Destinations: t.destinations[k], Reason: reason})
+	}
+	return ""
+}
+
+func (rn *renewer) getsNewWork(n *snapshot.Node) bool {
+	return slices.ContainsFunc(rn.nodes.Changes, func(c snapshot.PlannedChange) bool { return c.Node == n && c.Pod.Node == "" })
+}
+
+func (rn *renewer) obstacleToRequests(r *renewal, t *trial) plan.NodeObstacle {
+	for _, v := range r.parts {
+		if obstacle := rn.obstacleToMove(v); obstacle != "" {
+			return obstacle
+		}
+	}
+	awaitsProbe := func(p *scaling.Purchase) bool { return rn.market.Postponed([]*scaling.Purchase{p})[p] }
+	if slices.ContainsFunc(t.purchases, awaitsProbe) || rn.finder.spoilsExchange(nil) {
+		return plan.AwaitsTurn
+	}
+	return rn.obstacleToPurchase(r)
+}
+
+// placeSuccessors adds the first of some parts to a trial. Its pods choose their nodes as new pods would.
+func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial) plan.NodeObstacle {
+	v := parts[0]
+	rn.current = v.Gang.Gang
+	again, pods := v.Gang.Moved(v.Pods, func(p *snapshot.Pod) bool { return rn.leaving[p] })
+	item := &queue.Item{Gang: again, Pods: pods}
+	if len(again.Missing) == 0 {
+		item.Unit = &gang.Unit{}
+	}
+	if r.saving > 0 || !rn.snapshot.IsSpot(r.node) { // Pods that already run on Spot nodes may have no choice.
+		rn.spot.shunSpotForMove(item)
+	}
+	purchase := rn.newPurchase(again)
+	purchase.Replace(r.node, len(t.requests), r.saving > 0)
+	accept := func(n *placement.Node) bool { return rn.maySucceed(n, r, v, purchase) }
+	if !rn.placeOnExisting(item, r, accept) {
+		followers := rn.market.Followers
+		rn.market.Followers = followersAmong(parts[1:])
+		why := purchase.AddSuccessors(pods, accept)
+		if rn.market.Followers = followers; why != nil {
+			return rn.awaitSuccessors(r, why)
+		}
+		t.purchases, t.requests = append(t.purchases, purchase), append(t.requests, purchase.Steps()...)
+	}
+	var places []snapshot.Place
+	for _, p := range pods {
+		n := rn.nodes.NodeOf(p)
+		places = append(places, snapshot.Place{Subgroup: p.Group, Node: n.Ref()})
+		if !slices.Contains(t.nodes, n) {
+			t.nodes = append(t.nodes, n)
+		}
+	}
+	t.destinations = append(t.destinations, places)
+	return ""
+}
+
+// placeOnExisting places an item without a purchase. The nodes that were bought for a renewal go first, so that it does not take the
+// successors of another one.
+func (rn *renewer) placeOnExisting(item *queue.Item, r *renewal, accept func(*placement.Node) bool) bool {
+	own := rn.snapshot.Renewals[r.node.Name].Successors
+	isOwn := func(n *placement.Node) bool { return slices.Contains(own, n.InstanceID) && accept(n) }
+	return (len(own) > 0 && rn.finder.place(item, placement.Search{UpTo: placement.Booting, Accept: isOwn}).Holds) ||
+		rn.finder.place(item, placement.Search{UpTo: placement.Booting, Accept: accept}).Holds
+}
+
+// maySucceed reports whether a part may move to a node, which may be a template.
+func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
+	isLeft := func(o *renewal) bool { return slices.Contains(o.emptied, n.Node) }
+	if n.Node == r.node || isOutdated(n.Node) || slices.ContainsFunc(rn.active, isLeft) {
+		return false
+	}
+	hasOwnHead := slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Request.MilliGPU == 0 })
+	if r.saving == 0 || hasOwnHead {
+		return true
+	}
+	g := rn.snapshot.NodeGroup(n.Group)
+	if g == nil { // Its price is unknown, and its autoscaler may be about to remove it.
+		return v.RunsOn(n.Name)
+	}
+	staysAnyway := slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && !rn.leaves(p, r) })
+	return scaling.MayStandIn(g, r.group, v.Request) && (staysAnyway || scaling.IsClearlyLess(prices.PriceOfNode(n.Node), prices.PriceOfNode(r.node)))
+}
+
+// followersAmong lets a purchase leave room for the other parts of the same node.
+func followersAmong(parts []*preempt.Victim) func(*gang.Info, []*snapshot.Pod, *snapshot.Pod) []*snapshot.Pod {
+	return func(_ *gang.Info, _ []*snapshot.Pod, like *snapshot.Pod) (pods []*snapshot.Pod) {
+		for _, v := range parts {
+			for _, p := range v.Pods {
+				if p.Request == like.Request {
+					pods = append(pods, p)
+				}
+			}
+		}
+		return pods
+	}
+}
+
+// awaitSuccessors returns why no nodes can be bought, and asks for another decision when that may have changed.
+func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.NodeObstacle {
+	switch reason := rn.finder.awaitCloud(why).Reason; {
+	case why.Limit != nil:
+		return plan.LimitForbids
+	case r.saving > 0 && reason == plan.NoMatchingNodeGroup:
+		return notCheaper
+	}
+	return plan.NoSuccessor
+}

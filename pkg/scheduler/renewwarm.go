@@ -1,0 +1,103 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+)
+
+// Warm nodes are kept for the day on which no new node works, so an outdated one goes only when its successor is usable.
+
+// retireEmptyNodes divides the empty outdated nodes into those that go now and those that stay. It comes before the queues have their turn,
+// because a backlog would otherwise refill these nodes forever.
+func (rn *renewer) retireEmptyNodes() {
+	if rn.market == nil || rn.snapshot.Limits.KeepsOutdatedNodes || !slices.ContainsFunc(rn.nodes.Notable, rn.isEmptyAndOutdated) {
+		return
+	}
+	checkpoint, used := rn.journal.Checkpoint(), rn.usedNodes()
+	keptFor := rn.fleet.keepSpareCapacity().keptFor
+	rn.journal.Rollback(checkpoint)
+	mayBeVacated := slices.ContainsFunc(rn.ordered, func(g *gang.Info) bool { return !g.VictimsEvictedAt.IsZero() })
+	rn.warm = map[*snapshot.Node]string{}
+	for _, g := range rn.snapshot.NodeGroups {
+		usable := rn.usableNodesOf(g)
+		surplus := len(usable) - g.Min
+		for _, n := range rn.withSuccessorsFirst(slices.DeleteFunc(usable, func(n *snapshot.Node) bool { return !rn.isEmptyAndOutdated(n) })) {
+			successors := rn.successorsOf(rn.snapshot.Renewals[n.Name])
+			switch {
+			case used[n.Name] || mayBeVacated:
+				rn.fleet.keptOutdated = append(rn.fleet.keptOutdated, n.Name)
+			case surplus <= 0 || (keptFor[n.Name] != "" && len(successors) == 0):
+				rn.fleet.keptOutdated, rn.warm[n] = append(rn.fleet.keptOutdated, n.Name), keptFor[n.Name]
+			default:
+				surplus--
+				rn.retire(n, g)
+			}
+		}
+	}
+}
+
+func (rn *renewer) isEmptyAndOutdated(n *snapshot.Node) bool {
+	if !isOutdated(n) || n.RunsWork() || rn.nodes.ByName[n.Name] == nil || n.RemovalBlocked != "" {
+		return false
+	}
+	g := rn.snapshot.NodeGroup(n.Group)
+	return g != nil && scaling.MayShrink(g) && !slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.BlocksNodeRemoval != "" })
+}
+
+func (rn *renewer) usableNodesOf(g *snapshot.NodeGroup) (nodes []*snapshot.Node) {
+	for _, i := range g.Instances {
+		if n := rn.nodes.ByName[i.Node]; n != nil && !i.IsGoing() {
+			nodes = append(nodes, n.Node)
+		}
+	}
+	return nodes
+}
+
+func (rn *renewer) withSuccessorsFirst(nodes []*snapshot.Node) []*snapshot.Node {
+	slices.SortStableFunc(nodes, func(a, b *snapshot.Node) int {
+		return len(rn.snapshot.Renewals[b.Name].Successors) - len(rn.snapshot.Renewals[a.Name].Successors)
+	})
+	return nodes
+}
+
+// retire closes an empty node for the rest of the decision, which then terminates it.
+func (rn *renewer) retire(n *snapshot.Node, g *snapshot.NodeGroup) {
+	rn.nodes.Fill(rn.nodes.ByName[n.Name])
+	rn.active = append(rn.active, &renewal{node: n, group: g, emptied: []*snapshot.Node{n}})
+}
+
+// renewWarm buys the successor of a warm node. If the limits leave no room for both, the node goes first, but only while all other nodes of
+// its group work. A broken image then costs one node.
+func (rn *renewer) renewWarm(r *renewal) plan.NodeObstacle {
+	if rn.snapshot.Renewals[r.node.Name].IsOpen {
+		return ""
+	}
+	usable := len(rn.usableNodesOf(r.group))
+	isBooting := func(n *placement.Node) bool { return n.Group == r.group.Name }
+	if usable < r.group.Min || slices.ContainsFunc(rn.nodes.Upcoming, isBooting) || rn.getsNewWork(r.node) {
+		return plan.AwaitsTurn
+	}
+	if obstacle := rn.obstacleToPurchase(r); obstacle != "" {
+		return obstacle
+	}
+	requests, isLimited := rn.market.BuyWarmSuccessor(r.node, rn.warm[r.node])
+	switch {
+	case len(requests) > 0:
+		rn.requests = requests
+	case isLimited && usable > 1 && usable == len(r.group.Instances):
+		step := plan.TerminateNode{Group: r.group.Name, Instance: r.node.InstanceID, Node: r.node.Name, Cause: plan.NodeReplaced, Interrupted: true}
+		rn.plan.Steps = append(rn.plan.Steps, step)
+	case isLimited:
+		return plan.LimitForbids
+	default:
+		rn.requeueAt(rn.now.Truncate(time.Minute).Add(time.Minute))
+		return plan.NoSuccessor
+	}
+	return ""
+}
