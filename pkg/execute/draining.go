@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -44,10 +46,14 @@ type workerDrainer struct {
 	heads RayHeads
 	// firstPlanAt is when this process executed its first plan.
 	firstPlanAt time.Time
+
+	// urgent has the UrgentDeadlines of the latest plan. It is nil before the first one.
+	urgent atomic.Pointer[map[string]time.Time]
 }
 
-// notePlan remembers when the first plan was executed. It must be called before the steps of each plan.
-func (d *workerDrainer) notePlan() {
+// notePlan must be called before the steps of each plan.
+func (d *workerDrainer) notePlan(p *plan.Plan) {
+	d.urgent.Store(new(p.UrgentDeadlines))
 	if d.firstPlanAt.IsZero() {
 		d.firstPlanAt = d.now()
 	}
@@ -242,21 +248,36 @@ func (d *workerDrainer) awaitFinished(ctx context.Context, s stop, order drainOr
 		if isSilent || status.At.After(drained) && areEmpty(&status.State, workers) {
 			return nil
 		}
+		deadline := d.hurried(order)
 		if g := d.cache.Gang(s.gang().GangID()); g != nil && s.Suspension != nil {
 			if isAboutToFail(g, &status.State) {
 				return nil
 			}
 			// A Spot notice may arrive during a longer drain.
-			if last := d.cache.Snapshot().LastDrainDeadline(g.Members); !last.IsZero() && last.Before(order.deadline) {
-				order.deadline = last
-				d.drainAll(ctx, order, workers)
+			if last := d.cache.Snapshot().LastDrainDeadline(g.Members); !last.IsZero() && last.Before(deadline) {
+				deadline = last
 			}
+		}
+		if deadline.Before(order.deadline) {
+			order.deadline = deadline
+			d.drainAll(ctx, order, workers)
 		}
 		if !clock.Sleep(ctx, min(drainPollInterval, order.deadline.Sub(d.now()))) {
 			return ctx.Err()
 		}
 	}
 	return nil
+}
+
+// hurried returns the deadline of a drain, which is earlier if non-preemptible work has begun to wait for one of its workers.
+func (d *workerDrainer) hurried(order drainOrder) time.Time {
+	deadline, urgent := order.deadline, ptr.Deref(d.urgent.Load(), nil)
+	for _, w := range order.workers {
+		if at, isAwaited := urgent[w.UID]; isAwaited && at.Before(deadline) {
+			deadline = at
+		}
+	}
+	return deadline
 }
 
 // areEmpty reports whether all workers are gone or idle. A draining Ray node exits as soon as its work ends.

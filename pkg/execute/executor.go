@@ -79,7 +79,7 @@ type execution struct {
 func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 	callCtx, cancel := context.WithTimeout(ctx, executeTimeout)
 	defer cancel()
-	e.drainer.notePlan()
+	e.drainer.notePlan(p)
 	e.continueStops(ctx)
 	e.cache.Remember(p)
 	e.protector.setHeld(p.HeldNodes)

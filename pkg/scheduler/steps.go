@@ -31,6 +31,7 @@ func (wr *writer) writeSteps(tried []*facts.Outcome, resizes []plan.Step, remove
 	}
 	wr.plan.Steps = append(wr.plan.Steps, resizes...)
 	wr.stopDeadlines()
+	wr.hurryDrains(tried)
 }
 
 // finish completes the plan, and gives each gang its status.

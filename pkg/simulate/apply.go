@@ -48,6 +48,7 @@ func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) err
 		errs = append(errs, apply(p, step))
 	}
 	e.unprotect(p.Remedies.Unprotected)
+	e.hurryDrains(p.UrgentDeadlines)
 	e.writeStatuses(p.Statuses)
 	return errors.Join(errs...)
 }

@@ -1,12 +1,14 @@
 package simulate
 
 import (
+	"maps"
 	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -42,4 +44,20 @@ func podsOfWorkers(workers []plan.RemovedWorker) (pods []plan.PodRef) {
 		pods = append(pods, w.PodRef)
 	}
 	return pods
+}
+
+// hurryDrains ends drains at their urgent deadlines. The pods still get their whole grace period, counted from the beginning of the drain.
+func (e *executor) hurryDrains(deadlines map[string]time.Time) {
+	for _, uid := range slices.Sorted(maps.Keys(deadlines)) {
+		p := store.ByUID[*corev1.Pod](e.cluster.Objects, types.UID(uid)).DeepCopy()
+		if p == nil || p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil {
+			continue
+		}
+		grace := ptr.Deref(p.Spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+		if cut := min(int64(p.DeletionTimestamp.Sub(deadlines[uid])/time.Second), *p.DeletionGracePeriodSeconds-grace); cut > 0 {
+			p.DeletionTimestamp.Time = p.DeletionTimestamp.Add(-time.Duration(cut) * time.Second)
+			*p.DeletionGracePeriodSeconds -= cut
+			e.cluster.Put(p)
+		}
+	}
 }
