@@ -3,9 +3,6 @@ package podrunner
 import (
 	"context"
 	"fmt"
-	"net"
-	"net/http"
-	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,12 +15,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-const (
-	// restartDelay is the kubelet's first back-off before it restarts a container. Unlike in the kubelet, the delay does not grow.
-	restartDelay = 10 * time.Second
-	// probeInterval replaces the delay and the period of a readiness probe, to keep tests short.
-	probeInterval = time.Second
-)
+// restartDelay is the kubelet's first back-off before it restarts a container. Unlike in the kubelet, the delay does not grow.
+const restartDelay = 10 * time.Second
 
 // container runs one container of a pod.
 type container struct {
@@ -111,46 +104,6 @@ func (c *container) runOnce(ctx context.Context) (int32, error) {
 	return code, c.setStatus(ctx, false, corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{
 		ExitCode: code, StartedAt: started, FinishedAt: metav1.Now(),
 	}})
-}
-
-// reportRunning reports the container as running, and as ready once its readiness probe has succeeded. It gives up
-// when alive ends.
-func (c *container) reportRunning(ctx, alive context.Context, join execFunc, started metav1.Time) error {
-	running := corev1.ContainerState{Running: &corev1.ContainerStateRunning{StartedAt: started}}
-	if probe := c.spec.ReadinessProbe; probe != nil {
-		if err := c.setStatus(ctx, false, running); err != nil {
-			return err
-		}
-		for !c.passes(alive, probe, join) {
-			select {
-			case <-alive.Done():
-				return nil
-			case <-time.After(probeInterval):
-			}
-		}
-	}
-	return c.setStatus(ctx, !c.init, running)
-}
-
-// passes runs a probe once.
-func (c *container) passes(ctx context.Context, probe *corev1.Probe, join execFunc) bool {
-	if probe.Exec != nil {
-		return join(probe.Exec.Command).Run() == nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(probe.TimeoutSeconds)*time.Second)
-	defer cancel()
-	target := url.URL{Scheme: "http", Host: net.JoinHostPort(c.sandbox.address, probe.HTTPGet.Port.String()), Path: probe.HTTPGet.Path}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, target.String(), nil)
-	if err != nil {
-		return false
-	}
-	// Unlike the default transport, this one ignores any proxy that the environment names.
-	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
-	if err != nil {
-		return false
-	}
-	defer response.Body.Close()
-	return response.StatusCode < http.StatusBadRequest
 }
 
 func (c *container) setStatus(ctx context.Context, ready bool, state corev1.ContainerState) error {
