@@ -57,6 +57,7 @@ func (b *rayGangBuilder) setRayStatus(g *snapshot.Gang, rc *rayv1.RayCluster) {
 		setRayDemand(g, rc, head)
 	}
 	setRayProgram(g, head)
+	setServe(g, rc, &head.status.State)
 }
 
 // setRayDemand sets which work is waiting, how many replicas it would use, and which workers the program has asked for.
