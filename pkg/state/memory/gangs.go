@@ -53,6 +53,8 @@ type Gang struct {
 	Minimum minimum `json:"minimum,omitempty"`
 	// InterruptedAt is when the gang last lost a Spot node.
 	InterruptedAt time.Time `json:"interruptedAt,omitzero"`
+	// MovedAt is when capmgr last moved workers of a gang that has Ray's autoscaler. It is kept only while they may be replaced twice.
+	MovedAt time.Time `json:"movedAt,omitzero"`
 	// ResumedAt is when capmgr resumed the suspended gang.
 	ResumedAt time.Time `json:"resumedAt,omitzero"`
 	// LacksToleration is true if the cluster has not added the GPU toleration to workers that are gone now.

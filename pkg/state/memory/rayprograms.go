@@ -18,7 +18,10 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone {
 		return
 	}
-	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && isBefore(r.InterruptedAt.Add(v1alpha1.DefaultProvisionTimeout)) {
+	if !isBefore(r.MovedAt.Add(v1alpha1.DefaultProvisionTimeout)) {
+		r.MovedAt = time.Time{}
+	}
+	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && (!r.MovedAt.IsZero() || isBefore(r.InterruptedAt.Add(v1alpha1.DefaultProvisionTimeout))) {
 		findDuplicates(g)
 	}
 	if g.Ray.Program.ToleratesLoss {
@@ -180,8 +183,8 @@ func allowedReplicas(g *snapshot.Gang, w *snapshot.WorkerGroup) int {
 	return max(w.AskedReplicas(), w.DesiredReplicas)
 }
 
-// findDuplicates marks the groups that have more workers than their program can use after an interruption. Ray's autoscaler replaces a
-// worker as soon as it is drained, and KubeRay does so again when its pod is gone.
+// findDuplicates marks the groups that have more workers than their program can use after an interruption or a move. Ray's autoscaler
+// replaces a worker as soon as it is drained, and KubeRay does so again when its pod is gone.
 func findDuplicates(g *snapshot.Gang) {
 	for _, grp := range g.Groups {
 		w := grp.Workers

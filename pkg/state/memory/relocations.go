@@ -39,6 +39,9 @@ func (m *Memory) RecordRelocation(g *snapshot.Gang, pods []types.UID, destinatio
 	}
 	r.Pods = packPods(r.pods)
 	m.Relocations = append(m.Relocations, r)
+	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
+		m.UpdateGang(g.ID, func(record *Gang) { record.MovedAt = at })
+	}
 }
 
 // ForgetRelocations drops the relocations of a gang.
