@@ -109,7 +109,7 @@ func TestHeads(t *testing.T) {
 	c.cluster("a", nil, "", running)
 	c.cluster("b", nil, "", running, withToken(nil, false))
 	c.cluster("c", nil, "", running, withToken(nil, true), func(rc *rayv1.RayCluster) {
-		rc.Spec.HeadGroupSpec.RayStartParams = map[string]string{"port": "6380"}
+		rc.Spec.HeadGroupSpec.RayStartParams = map[string]string{"port": "6380", "dashboard-port": "8266"}
 		rc.Spec.HeadGroupSpec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "RAY_USE_TLS", Value: "1"}}
 	})
 	c.cluster("d", nil, "", running, withToken(ptr.To("secret"), false))
@@ -124,14 +124,14 @@ func TestHeads(t *testing.T) {
 	})
 	c.Advance(c.now)
 	want := []ray.Head{
-		{UID: "a-uid", Namespace: "ml", Name: "a", Address: "10.0.0.7:6379"},
-		{UID: "b-uid", Namespace: "ml", Name: "b", Address: "10.0.0.7:6379", Authentication: ray.TokenOfKubeRay},
+		{UID: "a-uid", Namespace: "ml", Name: "a", Address: "10.0.0.7:6379", Dashboard: "10.0.0.7:8265"},
+		{UID: "b-uid", Namespace: "ml", Name: "b", Address: "10.0.0.7:6379", Dashboard: "10.0.0.7:8265", Authentication: ray.TokenOfKubeRay},
 		{
-			UID: "c-uid", Namespace: "ml", Name: "c", Address: "10.0.0.7:6380",
+			UID: "c-uid", Namespace: "ml", Name: "c", Address: "10.0.0.7:6380", Dashboard: "10.0.0.7:8266",
 			Authentication: ray.KubernetesToken, TLS: true,
 		},
-		{UID: "d-uid", Namespace: "ml", Name: "d", Address: "10.0.0.7:6379", Authentication: ray.TokenOfUser},
-		{UID: "e-uid", Namespace: "ml", Name: "e", Address: "10.0.0.7:6379", Authentication: ray.CertificateOfKubeRay},
+		{UID: "d-uid", Namespace: "ml", Name: "d", Address: "10.0.0.7:6379", Dashboard: "10.0.0.7:8265", Authentication: ray.TokenOfUser},
+		{UID: "e-uid", Namespace: "ml", Name: "e", Address: "10.0.0.7:6379", Dashboard: "10.0.0.7:8265", Authentication: ray.CertificateOfKubeRay},
 	}
 	if diff := cmp.Diff(want, c.Heads()); diff != "" {
 		t.Errorf("heads (-want +got):\n%s", diff)
