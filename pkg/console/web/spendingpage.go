@@ -154,15 +154,34 @@ func (v spendingView) summary() element {
 	if len(over) > maxNamed {
 		over = append(over[:maxNamed], fmt.Sprint("and ", len(over)-maxNamed, " more"))
 	}
+	about = append(about, g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))))
+	summary := banner("Spending", about, v.figures()...)
+	summary.children = append(summary.children, v.notes())
+	return summary
+}
+
+func (v spendingView) figures() []g.Node {
+	all := []g.Node{
+		v.spentFigure(v.Total, "so far"), v.forecastFigure(v.Total), v.wasteFigure(),
+		figure("GPU-hours", g.Text(overview.Thousands(v.Total.Total().GPUHours())), "in this month"),
+	}
+	total := usage.AmountsOf(v.Total.Usage)
+	if u := total.Utilization; u != nil {
+		all = append(all, figure("GPU utilization", g.Text(u.String()), "of the measured time"))
+	}
+	if spot := total.Spot; spot != nil && spot.Saved != nil && *spot.Saved > 0 {
+		all = append(all, figure("Saved with Spot", g.Text(overview.Sum(*spot.Saved)), "after lost work"))
+	}
+	return all
+}
+
+// notes explains the figures, and says what they leave out.
+func (v spendingView) notes() g.Node {
 	notes := v.Notes(v.Total.Estimated.Cost)
 	if v.LedgerBegan.After(v.Start) {
 		notes = append(notes, "capmgr began to count on "+v.LedgerBegan.Format("January 2 at 15:04")+" UTC.")
 	}
-	about = append(about,
-		g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))),
-		g.If(len(notes) > 0, para(choose(len(v.Damaged) > 0, "bad", "quiet"), g.Text(strings.Join(notes, " ")))))
-	return banner("Spending", about, v.spentFigure(v.Total, "so far"), v.forecastFigure(v.Total), v.wasteFigure(),
-		figure("GPU-hours", g.Text(overview.Thousands(v.Total.Total().GPUHours())), "in this month"))
+	return g.If(len(notes) > 0, para(choose(len(v.Damaged) > 0, "bad", "small quiet"), g.Text(strings.Join(notes, " "))))
 }
 
 // mainTeams shortens a large tree to its top level, the queues with a budget, and their ancestors.
