@@ -38,10 +38,10 @@ func (f *finder) checkFailure(w waiter) {
 	f.add(id, p)
 }
 
-// checkRetry reports a workload that has failed to start and is being tried again. Until it runs, nothing says that the cause is gone.
+// checkRetry reports a workload that has failed to start and is or will be tried again. Until it runs, the cause may still exist.
 func (f *finder) checkRetry(w waiter) {
 	id := "failing/" + string(w.Workload().GangID())
-	if w.Health == snapshot.Running || w.status.Reason == plan.BackingOff || isStoppedOnPurpose(w.Gang) || f.causes[id] != nil {
+	if w.Health == snapshot.Running || isStoppedOnPurpose(w.Gang) || f.causes[id] != nil {
 		return
 	}
 	f.add(id, finding{

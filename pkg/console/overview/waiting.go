@@ -26,6 +26,9 @@ func (f *finder) checkGang(w waiter) {
 		f.checkFailure(w)
 	case w.FailedStarts != nil:
 		f.checkRetry(w)
+		if w.status.Reason == plan.BackingOff { // The pause is not a problem of its own.
+			return
+		}
 	default:
 		f.checkIdleCluster(w.Gang)
 		f.checkUnusedGPUs(w.Gang)
