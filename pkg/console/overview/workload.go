@@ -33,6 +33,8 @@ type Workload struct {
 
 	// HasDashboard is true if it has a running Ray head.
 	HasDashboard bool `json:"-"`
+	// OfRayService is true if it is a RayCluster of a RayService.
+	OfRayService bool `json:"-"`
 }
 
 // WaitingWorkload is a workload that waits, with the explanation from its status.
@@ -223,6 +225,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status) Workloa
 		Expected: status.ExpectedStart(),
 		Runtime:  g.ExpectedRuntime,
 
+		OfRayService: g.RootOwner.Kind == "RayService",
 		HasDashboard: rayHead(g) != nil,
 	}
 	started := time.Time{}

@@ -34,6 +34,9 @@ type listed struct {
 
 func (w listed) object() message.Object { return w.Name[0].Object }
 
+// kind returns the kind of the object that the user has created.
+func (w listed) kind() string { return choose(w.OfRayService, "RayService", w.object().Kind) }
+
 // workloadsView lists workloads. The query parameters q, queue and state filter the list, and sort names the column to sort by.
 type workloadsView struct {
 	query  url.Values
@@ -60,7 +63,7 @@ func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overv
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), search) }
 	queue, state := v.query.Get("queue"), v.query.Get("state")
 	v.rows = slices.DeleteFunc(v.rows, func(w listed) bool {
-		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.object().Kind, w.Queue}, matches) ||
+		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.kind(), w.Queue}, matches) ||
 			queue != "" && !slices.Contains(strings.Fields(v.places[w.Queue].Path), queue) ||
 			state != "" && !strings.EqualFold(phaseOf(w.workload), state)
 	})
@@ -190,7 +193,7 @@ func (v workloadsView) columns(f frame) []sortable {
 		{of(nameColumn), "name", by(func(w listed) string { return w.object().Name })},
 		{of(queueColumn(v.places, "wide")), "queue", by(func(w listed) string { return w.Queue })},
 		text("Namespace", func(w listed) string { return w.object().Namespace }),
-		text("Kind", func(w listed) string { return w.object().Kind }),
+		text("Kind", listed.kind),
 		{of(gpusColumn), "gpus", by(func(w listed) int64 { return -w.GPUs })},
 	}
 	since := by(func(w listed) int64 { return w.Since.Unix() })
