@@ -51,7 +51,7 @@ func TestPlaygroundScreens(t *testing.T) {
 	url := startPlayground(t, p)
 	sharp := screen{width: 1280, height: 900, scale: 1.5, colorScheme: "light"}
 	p.show(t, url, sharp)
-	p.picture(t, "ui-overview", "#waiting")
+	p.picture(t, "ui-overview", "#teams")
 	p.show(t, url+"workloads/default/raycluster/tune", sharp)
 	p.await(t, "the first suggestion", `document.querySelector(".changes li")?.innerText.includes("$15.37")`)
 	p.picture(t, "ui-workload", "#workload-queue")

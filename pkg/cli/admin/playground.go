@@ -129,6 +129,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 		return nil, err
 	}
 	if p.isExample {
+		p.cluster.InventPrograms()
 		fmt.Fprintln(out, "Simulating a month of example jobs...")
 		if err := livePast(ctx, p.cluster); err != nil {
 			return nil, fmt.Errorf("simulate the past of the example: %w", err)

@@ -70,6 +70,21 @@ func TestExampleOpensWithAPast(t *testing.T) {
 	again.shows("/ui/workloads/default/raycluster/tune", "WaitingForNodes")
 }
 
+func TestExampleShowsWhatCapmgrOffers(t *testing.T) {
+	p := startExample(t)
+	p.shows("/ui/spending/", "Spending Spent in October", "GPU utilization", "Saved with Spot")
+	if _, page := p.request(http.MethodGet, "/ui/spending/"); strings.Contains(page, "not measured") || strings.Contains(page, "unknown") {
+		t.Errorf("the spending is incomplete:\n%s", page)
+	}
+	prints(t, "explain --playground rayservice/chat", "Running")
+	p.shows("/ui/workloads/?q=rayservice", "chat", "RayService 2 Running")
+	p.shows("/ui/workloads/default/rayjob/embed", "g5-xlarge-spot")
+	p.shows("/ui/", "caption", "ImagePullBackOff")
+	p.edit("caption.yaml", ":no-such-tag", "")
+	p.pass(time.Hour)
+	prints(t, "explain --playground rayjob/caption", "Running")
+}
+
 // Each suggestion has the effect that the page promises, alone and after the others.
 func TestEachSuggestionChangesThePage(t *testing.T) {
 	effects := map[string][]string{
@@ -165,14 +180,6 @@ func TestFirstSuggestionHarmsNobody(t *testing.T) {
 	}
 }
 
-func TestSuggestedCommandsSuitThePlayground(t *testing.T) {
-	p := startExample(t)
-	const explain, note = "explain -n default rayjob/benchmark --playground", "The playground has no API server"
-	p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note)
-	prints(t, "status --playground", "capmgr "+explain, note)
-	prints(t, explain, "Finished")
-}
-
 func TestTeamsKeepTheirColors(t *testing.T) {
 	p := startPlayground(t, playgroundOptions{})
 	swatch := regexp.MustCompile(`swatch solid (q\d)"></i><a href="/ui/queues/(\w+)"`)
@@ -194,12 +201,6 @@ func TestTeamsKeepTheirColors(t *testing.T) {
 	}
 }
 
-func TestFinishedWorkloadThatHoldsGPUs(t *testing.T) {
-	p := startExample(t)
-	p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
-	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
-}
-
 // The clock of a playground passes the simulated start within seconds, while the page still shows the same suggestions.
 func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 	p := startExample(t)
@@ -211,29 +212,42 @@ func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 	p.shows(page, budget+" to $15.37/h Harms nobody It starts in about 4 min")
 }
 
-func TestAdviceToDeleteAFinishedJob(t *testing.T) {
-	first := startExample(t).advice("transcribe")[0]
-	prints(t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
-	if first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
-		t.Errorf("the first suggestion is %+v", first)
-	}
-}
-
-func TestSuggestedBudgetHasAUnit(t *testing.T) {
-	startExample(t).shows("/ui/", "to 8.05 (dollars per hour)")
-}
-
-func TestExplainNamesTheBudgetThatThePageSuggests(t *testing.T) {
-	p := startExample(t)
-	prints(t, "explain --playground raycluster/tune", "15.37")
-	p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
-}
-
-func TestExampleHeadline(t *testing.T) {
-	startExample(t).shows("/ui/", "benchmark has finished but still holds 2 GPUs (since ", "1 other problem is temporary")
-}
-
 func TestOldNodesHaveTheirAgeInDays(t *testing.T) {
 	startPlayground(t, playgroundOptions{}).pass(100 * time.Hour)
 	prints(t, "explain --playground nodegroup/g5-xlarge", " 4 days ")
+}
+
+// These cases change nothing, so they share one simulation of the month.
+func TestExampleAsItOpens(t *testing.T) {
+	session := startExample(t).playgroundSession
+	run := func(name string, check func(testPlayground)) {
+		t.Run(name, func(t *testing.T) { check(testPlayground{session, t}) })
+	}
+	run("commands", func(p testPlayground) {
+		const explain, note = "explain -n default rayjob/benchmark --playground", "The playground has no API server"
+		p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note)
+		prints(p.t, "status --playground", "capmgr "+explain, note)
+		prints(p.t, explain, "Finished")
+	})
+	run("finished workload", func(p testPlayground) {
+		p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
+		p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
+	})
+	run("advice to delete", func(p testPlayground) {
+		first := p.advice("transcribe")[0]
+		prints(p.t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
+		if first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
+			p.t.Errorf("the first suggestion is %+v", first)
+		}
+	})
+	run("unit of a budget", func(p testPlayground) {
+		p.shows("/ui/", "to 8.05 (dollars per hour)")
+	})
+	run("budget in explain", func(p testPlayground) {
+		prints(p.t, "explain --playground raycluster/tune", "15.37")
+		p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
+	})
+	run("headline", func(p testPlayground) {
+		p.shows("/ui/", "caption has failed to start (since ", "1 more problem needs attention", "1 other problem is temporary")
+	})
 }

@@ -90,7 +90,7 @@ var experiments = []experiment{
 	{
 		web.Experiment{
 			ID: "preempt", File: "assistant.yaml", Title: "Launch an urgent service",
-			Before: "All GPUs are in use, and inference cannot wait for new nodes.",
+			Before: "All GPUs are in use, but serving has two left in its quota.",
 			After:  "assistant takes two workers from vision, which is over its quota.",
 		},
 		func(text string) string { return cmp.Or(text, string(exampleFile("assistant.yaml"))) },

@@ -38,6 +38,8 @@ var exampleArrivals = []struct {
 	age  time.Duration
 }{
 	{"benchmark", 5*24*time.Hour + 2*time.Hour},
+	{"caption", 11 * time.Hour},
+	{"embed", 9*time.Hour + 30*time.Minute},
 	{"detector", 9 * time.Hour},
 	{"whisper", 7*time.Hour + 20*time.Minute},
 	{"train", 6*time.Hour + 45*time.Minute},
@@ -53,11 +55,13 @@ type jobSeries struct {
 	gpusPerPod int
 	// runtime and pause are averages, in hours.
 	runtime, pause float64
+	// checkpointInterval is zero for jobs that save no checkpoints.
+	checkpointInterval time.Duration
 }
 
 var exampleJobs = []jobSeries{
 	{name: "pretrain", queue: "research", sizes: []int{4, 8, 8}, gpusPerPod: 4, runtime: 20, pause: 3},
-	{name: "segment", queue: "vision", sizes: []int{2, 4}, runtime: 16, pause: 5},
+	{name: "segment", queue: "vision", sizes: []int{2, 4}, runtime: 16, pause: 5, checkpointInterval: 15 * time.Minute},
 	{name: "augment", queue: "vision", sizes: []int{2, 3, 4}, runtime: 10, pause: 12},
 	{name: "finetune", queue: "speech", sizes: []int{2, 4}, runtime: 14, pause: 6},
 	{name: "scoring", queue: "serving", priorityClass: v1alpha1.PriorityClassInference, sizes: []int{2}, runtime: 5, pause: 60},
@@ -77,7 +81,7 @@ func (s jobSeries) submit(cluster *playground.Playground, scheduler string, rand
 	for at, number := exampleBegins.Add(around(1)), 1; last.Sub(at) > time.Hour; number++ {
 		j := replay.Job{
 			Name: fmt.Sprint(s.name, "-", number), GPUs: s.sizes[random.IntN(len(s.sizes))], GPUsPerPod: s.gpusPerPod,
-			Expected: min(around(s.runtime), last.Sub(at)),
+			Expected: min(around(s.runtime), last.Sub(at)), CheckpointInterval: s.checkpointInterval,
 		}
 		job := j.Manifest(s.queue, scheduler)
 		job.Namespace = metav1.NamespaceDefault
@@ -132,7 +136,7 @@ func builtInExample() (loaded *v1alpha1.Config, all []runtime.Object, err error)
 	if loaded, err = config.Decode(exampleFile("config.yaml")); err != nil {
 		return nil, nil, err
 	}
-	for _, name := range []string{"nodes.yaml", "queues.yaml", "workloads.yaml", "benchmark.yaml"} {
+	for _, name := range []string{"nodes.yaml", "queues.yaml", "workloads.yaml", "benchmark.yaml", "caption.yaml"} {
 		objects, _, err := playgroundObjects(string(exampleFile(name)))
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", name, err)

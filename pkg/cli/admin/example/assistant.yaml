@@ -1,4 +1,4 @@
-# assistant serves requests, so it takes elastic workers from a team that is over its quota, and waits for no new nodes.
+# assistant serves requests, and is within its quota. It takes elastic workers from a team that is over its own.
 apiVersion: ray.io/v1
 kind: RayCluster
 metadata:

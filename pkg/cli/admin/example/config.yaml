@@ -5,16 +5,28 @@ defaultQueue: default
 webhook: {}
 limits:
   maxHourlyCost: 60 # dollars, for the whole cluster
-nodeGroups: # The playground takes the instance type from the name.
+nodeGroups:
 - name: g5-xlarge # 1 GPU
-  provider: aws
-  aws: {autoScalingGroup: g5-xlarge}
+  provider: karpenter
+  karpenter: {nodePool: gpu}
+  instanceType: g5.xlarge
   maxNodes: 24
   hourlyPrice: 1.006
 - name: g5-12xlarge # 4 GPUs
-  provider: aws
-  aws: {autoScalingGroup: g5-12xlarge}
+  provider: karpenter
+  karpenter: {nodePool: gpu}
+  instanceType: g5.12xlarge
   maxNodes: 6
   hourlyPrice: 5.672
+- name: g5-xlarge-spot
+  provider: karpenter
+  karpenter: {nodePool: gpu, capacityType: spot}
+  instanceType: g5.xlarge
+  maxNodes: 4
+  hourlyPrice: 0.45
 defaults:
-  scaling: {} # Queues without a budget of their own may buy nodes too.
+  scaling: # Queues without a budget of their own may buy nodes too.
+    nodeGroups: [g5-xlarge, g5-12xlarge] # If you add a node group, list it here.
+queues:
+  vision:
+    scaling: {} # This team may use all node groups, and gets Spot nodes for work that survives an interruption.

@@ -1,24 +1,51 @@
 # chat serves requests. It is never preempted, and runs until you remove it from this file.
 apiVersion: ray.io/v1
-kind: RayCluster
+kind: RayService
 metadata:
   name: chat
   labels: {kai.scheduler/queue: serving, priorityClassName: inference}
 spec:
-  headGroupSpec:
-    template:
-      spec:
-        containers:
-        - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
-  workerGroupSpecs:
-  - groupName: gpu
-    replicas: 2
-    minReplicas: 2
-    maxReplicas: 16
-    template:
-      spec:
-        containers:
-        - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
+  rayClusterConfig:
+    headGroupSpec:
+      template:
+        spec:
+          containers:
+          - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+    workerGroupSpecs:
+    - groupName: gpu
+      replicas: 2
+      minReplicas: 2
+      maxReplicas: 16
+      template:
+        spec:
+          containers:
+          - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
+---
+# embed saves checkpoints, so capmgr gives it Spot nodes.
+apiVersion: ray.io/v1
+kind: RayJob
+metadata:
+  name: embed
+  labels: {kai.scheduler/queue: vision}
+  annotations: {capmgr.io/expected-runtime: 36h, capmgr.io/checkpoint-interval: 15m}
+spec:
+  entrypoint: python embed.py
+  shutdownAfterJobFinishes: true
+  rayClusterSpec:
+    headGroupSpec:
+      template:
+        spec:
+          containers:
+          - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+    workerGroupSpecs:
+    - groupName: gpu
+      replicas: 4
+      minReplicas: 4
+      maxReplicas: 16
+      template:
+        spec:
+          containers:
+          - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
 ---
 # detector is elastic. It needs two workers, and has four more while there is room for them.
 apiVersion: ray.io/v1
