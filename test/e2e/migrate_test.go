@@ -41,7 +41,7 @@ func TestMovingFromKAI(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	// The page shows only an outline of each preview.
+	// The page shows at most an outline of a preview.
 	preview := func(c docs.Command, file string) {
 		t.Helper()
 		must(run(c, ""))
