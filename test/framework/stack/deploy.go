@@ -81,13 +81,20 @@ func (s *Stack) Manifests(selected func(kind string) bool) (string, error) {
 	return selectKinds(text, selected)
 }
 
-// EnforcePolicies applies the admission policies of the chart with the value policies.enforce=true.
+// enforcedValue matches a value that depends on policies.enforce. The chart writes the other value into a comment behind it.
+var enforcedValue = regexp.MustCompile(`(?m): [^#\n]* # (.*) if the rules are enforced$`)
+
+// EnforcePolicies applies the admission policies as with the chart value policies.enforce=true. Like deploy/upgrade.sh, it does without Helm,
+// which make test would need minutes to compile.
 func (s *Stack) EnforcePolicies(ctx context.Context) error {
-	policies, err := s.render(ctx, "policies.enforce=true", isPolicy)
+	policies, err := s.Manifests(isPolicy)
 	if err != nil {
 		return err
 	}
-	return s.ApplyText(ctx, policies)
+	if !enforcedValue.MatchString(policies) {
+		return errors.New("deploy/capmgr.yaml lacks the comments with the values that enforce the policies")
+	}
+	return s.ApplyText(ctx, enforcedValue.ReplaceAllString(policies, ": $1"))
 }
 
 // render renders the chart with one value, such as policies.enforce=true, and returns the objects whose kind is selected.
