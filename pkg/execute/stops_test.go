@@ -168,6 +168,15 @@ func TestStop(t *testing.T) {
 			steps: preemption, gracePeriod: 30, want: []string{drain, "10: patch", "10: evict within 20s"},
 			after10s: func(_ *testing.T, s *stopEnv) { s.locked(func() { s.isEmpty = true }) },
 		},
+		"inference begins to wait": {
+			steps: preemption, gracePeriod: 30, want: []string{drain, "10: drain until 38", "38: patch", "38: evict within 1s"},
+			after10s: func(t *testing.T, s *stopEnv) {
+				urgent := map[string]time.Time{a[0].UID: s.began.Add(38 * time.Second)}
+				if err := s.Execute(t.Context(), &plan.Plan{UrgentDeadlines: urgent}); err != nil {
+					t.Fatal(err)
+				}
+			},
+		},
 		"the head is silent": {
 			steps: preemption, gracePeriod: 30, want: []string{"0: patch", "0: evict within 30s"},
 			before: func(s *stopEnv) { s.silentSince = s.began },

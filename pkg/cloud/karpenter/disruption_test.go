@@ -1,0 +1,39 @@
+package karpenter
+
+import (
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"github.com/capmgr/capmgr/pkg/cloud"
+)
+
+func TestDisruptionPolicy(t *testing.T) {
+	monday := time.Date(2026, 1, 5, 10, 0, 0, 0, time.UTC)
+	claims := make([]nodeClaim, 21)
+	for k := range claims {
+		claims[k].Status.ProviderID = "aws:///a/i"
+		claims[k].Status.Conditions = []metav1.Condition{{Type: conditionRegistered, Status: metav1.ConditionTrue}}
+	}
+	claims[0].DeletionTimestamp = &metav1.Time{Time: monday}
+	for spec, want := range map[string]cloud.DisruptionPolicy{
+		`{}`:                               {Outdated: 2, Expensive: 2},
+		`{consolidateAfter: 1h}`:           {Outdated: 2, Expensive: 2, ConsolidateAfter: time.Hour},
+		`{consolidateAfter: Never}`:        {Outdated: 2},
+		`{consolidationPolicy: WhenEmpty}`: {Outdated: 2},
+		`{budgets: [{nodes: "5"}, {nodes: "0", reasons: [Drifted]}]}`:          {Expensive: 4},
+		`{budgets: [{nodes: "0", schedule: "0 9 * * mon-fri", duration: 8h}]}`: {},
+		`{budgets: [{nodes: "0", schedule: "@daily", duration: 8h}]}`:          {Outdated: 20, Expensive: 20},
+		`{budgets: [{nodes: "5", schedule: sometimes, duration: 8h}]}`:         {},
+	} {
+		var pool nodePool
+		if err := yaml.Unmarshal([]byte(spec), &pool.Spec.Disruption); err != nil {
+			t.Fatal(err)
+		}
+		if got := *pool.disruptionPolicy(claims, monday); got != want {
+			t.Errorf("%s allows %+v, want %+v", spec, got, want)
+		}
+	}
+}
