@@ -46,7 +46,15 @@ func (rs *reserver) plannedStart(item *queue.Item) (after *gang.Info, placed lef
 func (rs *reserver) placedSoon(item *queue.Item) leftOverCapacity {
 	defer rs.journal.Rollback(rs.journal.Checkpoint())
 	changes := len(rs.nodes.Changes)
-	if rs.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil || !rs.finder.place(item, placement.Search{UpTo: placement.Terminating}).Holds {
+	fits := func(accept func(*placement.Node) bool) bool {
+		return rs.finder.place(item, placement.Search{UpTo: placement.Terminating, Accept: accept}).Holds
+	}
+	if rs.queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+		return nil
+	}
+	// An empty node would be billed until then, so it is reserved only if the ending gangs leave too little.
+	costsNothing := func(n *placement.Node) bool { return n.RunsWork() || !rs.market.WouldTerminate(n) }
+	if (rs.market == nil || !fits(costsNothing)) && !fits(nil) {
 		return nil
 	}
 	return rs.leftOver(changes, (*placement.Node).FreeSoon)
