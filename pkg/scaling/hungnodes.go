@@ -25,7 +25,7 @@ func FindHungNodes(s *snapshot.Snapshot, notable []*snapshot.Node) HungNodes {
 		own += len(g.Instances)
 	}
 	for _, n := range notable {
-		if n.NotReadySince.IsZero() {
+		if n.NotReadySince.IsZero() || n.RemovalBlocked != "" { // Somebody keeps that node on purpose.
 			continue
 		}
 		if unready++; n.Group != "" {
