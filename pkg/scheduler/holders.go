@@ -92,16 +92,28 @@ func (tu *turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 			holders = append(holders, o)
 		}
 	}
-	if len(tu.holders) == 0 || !mayTakeHeld(item, r) {
+	if len(tu.holders)+len(tu.snapshot.Relocations) == 0 || !mayTakeHeld(item, r) {
 		return holders
 	}
 	mayTakeAny := tu.rules.mayStopWork(item)
-	for _, h := range tu.holders {
+	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
 		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.outranks(item, h.Info) && tu.canGiveWay(h) && !slices.Contains(holders, h) {
 			holders = append(holders, h)
 		}
 	}
 	return holders
+}
+
+// movingHolders returns the gangs that have been stopped for a move, if an item may take their places. They were promised to come back, so
+// only non-preemptible work does that, which would otherwise wait until they have started in order to evict them.
+func (tu *turns) movingHolders(item *queue.Item, r *facts.Result) []*facts.Outcome {
+	if r.Holds || !item.Gang.NonPreemptible || len(tu.snapshot.Relocations) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(tu.sortedOutcomes(), func(o *facts.Outcome) bool {
+		isMoving := len(o.Running) == 0 && (tu.replacements[o.Info] || !o.Moving.IsZero())
+		return !isMoving || guaranteesStart(tu.queues.Of(o.Queue)) || tu.queues.ByName[o.Queue] == nil
+	})
 }
 
 // mayTakeHeld reports whether an item is a minimum that would otherwise wait or evict.
@@ -149,9 +161,9 @@ func (tu *turns) canGiveWay(o *facts.Outcome) bool {
 // heldBy returns what the decision has charged to the queue of a gang so far.
 func heldBy(o *facts.Outcome) snapshot.Resources {
 	if o.Result.Holds {
-		return o.Grown.Add(o.MissingRequest)
+		return o.Grown.Add(o.Moving).Add(o.MissingRequest)
 	}
-	return o.Grown
+	return o.Grown.Add(o.Moving)
 }
 
 // giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.

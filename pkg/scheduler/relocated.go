@@ -40,6 +40,9 @@ func (pr *promises) keepForReplacements(r *snapshot.Relocation) {
 		return
 	}
 	pr.queues.Use(g, gang.Sum(pods), snapshot.Resources{})
+	if len(pods) > 0 {
+		pr.outcome(g).Moving = pr.outcome(g).Moving.Add(gang.Sum(pods))
+	}
 	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return !pr.kept[p] })
 	for _, p := range pods {
 		pr.setPromised(p, nil, false)

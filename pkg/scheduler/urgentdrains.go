@@ -38,10 +38,10 @@ func (wr *writer) hurryDrainsFor(r *facts.Result) {
 	}
 }
 
-// hurry sets the urgent deadlines of the leaving Ray pods among some pods. Non-preemptible work is never hurried.
+// hurry sets the urgent deadlines of the pods that are leaving. Non-preemptible work is never hurried.
 func (wr *writer) hurry(pods []*snapshot.Pod) {
 	for _, p := range pods {
-		if g := wr.gangs[p.Gang]; p.Terminating && g != nil && g.Ray.Cluster.UID != "" && !g.NonPreemptible {
+		if g := wr.gangs[p.Gang]; p.Terminating && g != nil && !g.NonPreemptible {
 			if wr.plan.UrgentDeadlines == nil {
 				wr.plan.UrgentDeadlines = map[string]time.Time{}
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // endAfterDrain sets when the Ray pods that a step has just deleted are gone. The real executor deletes them only after their drain, with
@@ -50,7 +51,7 @@ func podsOfWorkers(workers []plan.RemovedWorker) (pods []plan.PodRef) {
 func (e *executor) hurryDrains(deadlines map[string]time.Time) {
 	for _, uid := range slices.Sorted(maps.Keys(deadlines)) {
 		p := store.ByUID[*corev1.Pod](e.cluster.Objects, types.UID(uid)).DeepCopy()
-		if p == nil || p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil {
+		if p == nil || p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil || p.Labels[ray.ClusterLabel] == "" {
 			continue
 		}
 		grace := ptr.Deref(p.Spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)

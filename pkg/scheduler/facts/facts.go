@@ -173,6 +173,9 @@ type Outcome struct {
 
 	UnitsAwaitingNodes []*Result // These are the results of all units that have capacity once new nodes are usable.
 
+	// Moving is the request of the moved pods whose places are kept, although the gang cannot have a turn yet.
+	Moving snapshot.Resources
+
 	Capped []Cap
 
 	Purchase    *scaling.Purchase // Purchase is nil if none was considered.
