@@ -29,10 +29,9 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 		return plan.JustStarted
 	}
 	for _, v := range r.parts {
-		for _, p := range v.Pods {
-			rn.nodes.Evict(p, 1)
-			rn.leaving[p] = true
-			rn.journal.Record(func() { delete(rn.leaving, p) })
+		// The queue stops paying for the node only when all have left. However, a pod that has yet to move still attracts its peers.
+		if !slices.ContainsFunc(v.Pods, requiresPeers) {
+			rn.assumeEvicted(v)
 		}
 	}
 	slices.SortStableFunc(r.parts, func(a, b *preempt.Victim) int { return b.Request.Compare(a.Request) })
@@ -65,6 +64,23 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 	return ""
 }
 
+func (rn *renewer) assumeEvicted(v *preempt.Victim) {
+	for _, p := range v.Pods {
+		if !rn.leaving[p] {
+			rn.nodes.Evict(p, 1)
+			rn.leaving[p] = true
+			rn.journal.Record(func() { delete(rn.leaving, p) })
+		}
+	}
+}
+
+func requiresPeers(p *snapshot.Pod) bool {
+	if p.Object == nil || p.Object.Spec.Affinity == nil || p.Object.Spec.Affinity.PodAffinity == nil {
+		return false
+	}
+	return len(p.Object.Spec.Affinity.PodAffinity.RequiredDuringSchedulingIgnoredDuringExecution) > 0
+}
+
 func (rn *renewer) getsNewWork(n *snapshot.Node) bool {
 	return slices.ContainsFunc(rn.nodes.Changes, func(c snapshot.PlannedChange) bool { return c.Node == n && c.Pod.Node == "" })
 }
@@ -86,6 +102,7 @@ func (rn *renewer) obstacleToRequests(r *renewal, t *trial) plan.NodeObstacle {
 func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial) plan.NodeObstacle {
 	v := parts[0]
 	rn.current = v.Gang.Gang
+	rn.assumeEvicted(v)
 	again, pods := v.Gang.Moved(v.Pods, func(p *snapshot.Pod) bool { return rn.leaving[p] })
 	item := &queue.Item{Gang: again, Pods: pods}
 	if len(again.Missing) == 0 {

@@ -28,7 +28,7 @@ const (
 	PodBudgetForbids NodeObstacle = "a PodDisruptionBudget allows no eviction"
 	NodePoolForbids  NodeObstacle = "the disruption settings of its NodePool allow no replacement now"
 	LimitForbids     NodeObstacle = "the scaling limits and budgets leave no room for its successor"
-	NoSuccessor      NodeObstacle = "no successor can be bought now"
+	NoSuccessor      NodeObstacle = "no successor that suits its pods can be bought now"
 )
 
 // PassesByItself reports whether nobody has to act for the node to be replaced.
