@@ -37,7 +37,7 @@ func (b *binder) protectedPods(step plan.Bind, g *snapshot.Gang) map[string]bool
 		group := b.cache.GroupOf(a.Node)
 		mayBeConsolidated := (group == "" && protectsOtherNodes) || b.cache.Traits(group).RemovesNodes
 		// Karpenter evicts the pods of a deleted node within a second, which leaves no time to annotate them then.
-		awaitsSuccessor := g.StaysUp && b.cache.MovesServicesOff(group)
+		awaitsSuccessor := b.cache.AwaitsSuccessorsIn(group, g)
 		protected[a.UID] = undecided[a.UID] && ((mayBeConsolidated && !isReplica(g)) || awaitsSuccessor)
 	}
 	return protected

@@ -56,9 +56,9 @@ func (rn *renewer) findParts(r *renewal) plan.NodeObstacle {
 	return rn.obstacleOfAge(r)
 }
 
-// leaves reports whether a pod is gone by the end of a renewal.
+// leaves reports whether a pod is gone by the end of a renewal. The holder of a shared GPU goes with its last user.
 func (rn *renewer) leaves(p *snapshot.Pod, r *renewal) bool {
-	return p.GoesSoon() || rn.victims.IsEvicted(p) || rn.leaving[p] ||
+	return p.GoesSoon() || rn.victims.IsEvicted(p) || rn.leaving[p] || p.Sharing.HeldGroup != "" ||
 		slices.ContainsFunc(r.parts, func(v *preempt.Victim) bool { return v.Gang.ID == p.Gang && (v.Whole || slices.Contains(v.Pods, p)) })
 }
 
@@ -88,8 +88,10 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 		return nil, plan.NotSettled
 	case g.StaysUp:
 		v, obstacle = rn.partOfService(g, p, r)
-	case r.isEnding:
-	case canLeaveAlone(g, p):
+	case r.isEnding && (!r.node.AwaitsSuccessor || !rn.snapshot.AwaitsSuccessors(g.Gang)):
+	case r.isEnding && (g.IsSinglePod() || (g.RunsRayJob() && !canLeaveAlone(g, p))):
+		v = preempt.WholeOf(g)
+	case r.isEnding, canLeaveAlone(g, p):
 		v = preempt.PartWith(g, p)
 	case rn.mayRestart(g, p, r):
 		v = preempt.WholeOf(g)
@@ -233,6 +235,7 @@ func (rn *renewer) isSettled(g *gang.Info) bool {
 		// A worker of a RayService is never ready unless it has a replica.
 		works := !p.Failing && (p.Ready || program.Serve.IsKnown || p.IsIdleRayNode())
 		isNew := !rn.hasPassed(p.Started.Add(age))
-		return p.Node != "" && (p.Terminating || !works || isNew)
+		n := rn.snapshot.Node(p.Node)
+		return p.Node != "" && (p.Terminating || !works || isNew || n == nil || !n.NotReadySince.IsZero())
 	})
 }

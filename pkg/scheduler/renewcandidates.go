@@ -122,7 +122,7 @@ func (rn *renewer) expensiveNodes() (all []*renewal) {
 func (rn *renewer) loadOf(n *snapshot.Node) (l load, largest *snapshot.Pod) {
 	l = load{group: n.Group, zone: n.Zone, suitsSpot: rn.spot.shunned != nil}
 	for _, p := range n.Pods {
-		if p.BelongsToNode {
+		if p.BelongsToNode || p.Sharing.HeldGroup != "" {
 			continue
 		}
 		g := rn.gangs[p.Gang]

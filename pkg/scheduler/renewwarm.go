@@ -30,7 +30,7 @@ func (rn *renewer) retireEmptyNodes() {
 		for _, n := range rn.withSuccessorsFirst(slices.DeleteFunc(usable, func(n *snapshot.Node) bool { return !rn.isEmptyAndOutdated(n) })) {
 			successors := rn.successorsOf(rn.snapshot.Renewals[n.Name])
 			switch {
-			case used[n.Name] || mayBeVacated:
+			case used[n.Name] || mayBeVacated || rn.snapshot.IsBeingLeft(n.Name):
 				rn.fleet.keptOutdated = append(rn.fleet.keptOutdated, n.Name)
 			case surplus <= 0 || (keptFor[n.Name] != "" && len(successors) == 0):
 				rn.fleet.keptOutdated, rn.warm[n] = append(rn.fleet.keptOutdated, n.Name), keptFor[n.Name]

@@ -89,6 +89,10 @@ func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 	if g := b.snapshot.NodeGroup(n.Group); g != nil && b.snapshot.KeepsNodesWarm(g) && !b.config.Scheduling.KeepOutdatedNodes {
 		return "" // Only the decision knows whether the node needs a successor first.
 	}
+	if b.snapshot.IsBeingLeft(n.Name) {
+		b.fireAtOnce(nodeTimer(n.Name)) // The end of a move does not mark this node.
+		return ""
+	}
 	due := m.outdatedAt
 	for _, g := range b.last.gangs {
 		// The node may have been emptied for a gang. If it were terminated now, that gang's victims would have been evicted for nothing.

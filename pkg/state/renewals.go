@@ -41,7 +41,7 @@ func hasLaunchedSuccessors(r *v1alpha1.CapacityRequest) bool {
 }
 
 // setSparedPods finds the pods that stay on a deleted node for now. The cause of the deletion may be maintenance that is weeks away, and
-// Karpenter waits for annotated pods. The pods of services stay until they have another place, but for at most a day.
+// Karpenter waits for annotated pods. Pods that await their successors do so for at most a day.
 func (b *nodeBuilder) setSparedPods(n *snapshot.Node) {
 	if n.Interruption != cloud.NodeDeletion {
 		return
@@ -50,14 +50,14 @@ func (b *nodeBuilder) setSparedPods(n *snapshot.Node) {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	}
 	deleted := n.Object.DeletionTimestamp
-	hasTime := deleted != nil && !b.config.Scheduling.KeepOutdatedNodes && slices.ContainsFunc(n.Object.Status.Conditions, isReady) &&
+	hasTime := deleted != nil && slices.ContainsFunc(n.Object.Status.Conditions, isReady) &&
 		b.isBefore(b.snapshot.Now, deleted.Add(snapshot.DrainNotice), nodeTimer(n.Name))
 	for _, p := range n.Pods {
 		switch g := b.snapshot.Gang(p.Gang); {
 		case p.Object == nil:
 		case ownerForbidsDisruption(p.Object):
 			n.SparedPods = append(n.SparedPods, p.UID)
-		case hasTime && g != nil && g.StaysUp && !p.Failing:
+		case hasTime && g != nil && b.snapshot.AwaitsSuccessors(g) && !p.Failing:
 			n.SparedPods, n.AwaitsSuccessor = append(n.SparedPods, p.UID), true
 		}
 	}
@@ -90,12 +90,12 @@ func withoutOwnProtection(p *corev1.Pod) *corev1.Pod {
 	return p
 }
 
-// MovesServicesOff reports whether capmgr buys a successor before it lets the provider of a node group drain the pods of a service.
-func (c *Cache) MovesServicesOff(group string) bool {
+// AwaitsSuccessorsIn reports whether capmgr buys other nodes for a gang before it lets the provider of a node group drain its pods.
+func (c *Cache) AwaitsSuccessorsIn(group string, g *snapshot.Gang) bool {
 	if !c.Traits(group).DeletesNodesFirst {
 		return false
 	}
 	s := c.Snapshot()
-	g := s.NodeGroup(group)
-	return g != nil && !g.IsSpot() && !s.Limits.KeepsOutdatedNodes
+	in := s.NodeGroup(group)
+	return in != nil && !in.IsSpot() && s.AwaitsSuccessors(g)
 }

@@ -51,7 +51,7 @@ type Node struct {
 	Interruption string
 	// SparedPods has the UIDs of the pods that stay in spite of the Interruption, because the provider waits for them.
 	SparedPods []string
-	// AwaitsSuccessor is true if these include pods of services, which leave as soon as they have another place.
+	// AwaitsSuccessor is true if some of these leave as soon as they have another place.
 	AwaitsSuccessor bool
 	// OutdatedSince is when the node drifted or expired. It is zero if the node is current.
 	OutdatedSince time.Time

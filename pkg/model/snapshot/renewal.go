@@ -41,3 +41,18 @@ func (s *Snapshot) KeepsNodesWarm(g *NodeGroup) bool {
 	return g.Min > 0 || s.anyQueue(func(l *PurchaseLimits) bool { return l.MinGPUs > 0 }) ||
 		slices.ContainsFunc(s.Buffers, func(b Buffer) bool { return !b.IsDefault() })
 }
+
+// IsBeingLeft reports whether pods have been moved off a node, and do not run elsewhere yet. They may have to come back if their
+// destination fails.
+func (s *Snapshot) IsBeingLeft(node string) bool {
+	return !s.Limits.KeepsOutdatedNodes && slices.ContainsFunc(s.Relocations, func(r *Relocation) bool {
+		return slices.ContainsFunc(r.Pods, func(p *Pod) bool { return p.Node == node })
+	})
+}
+
+// AwaitsSuccessors reports whether a gang stays on a deleted node until it has another place. Other work would lose what it does meanwhile.
+func (s *Snapshot) AwaitsSuccessors(g *Gang) bool {
+	saves := g.CheckpointTime > 0 || g.CheckpointInterval > 0
+	resumes := g.End == nil && !g.IsNeverRestarted && !g.FailsIfStopped()
+	return !s.Limits.KeepsOutdatedNodes && (g.StaysUp || (saves && resumes && s.Limits.MovesCheckpointedWork))
+}

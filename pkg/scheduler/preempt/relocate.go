@@ -67,6 +67,8 @@ func isReplaced(v *Victim) bool {
 		return false
 	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
 		return true
+	case g.StaysUp && g.RootOwner.Kind == "LeaderWorkerSet":
+		return true
 	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
 		return false
 	}
