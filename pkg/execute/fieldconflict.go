@@ -168,9 +168,5 @@ func (d *conflictDetector) clear(ctx context.Context, cluster snapshot.ObjectRef
 
 // hasFieldConflict reports whether the FieldConflict condition of an object is true.
 func hasFieldConflict(u *unstructured.Unstructured) bool {
-	conditions, _, _ := unstructured.NestedSlice(u.Object, "status", "conditions")
-	return slices.ContainsFunc(conditions, func(c any) bool {
-		m, ok := c.(map[string]any)
-		return ok && m["type"] == v1alpha1.ConditionFieldConflict && m["status"] == string(metav1.ConditionTrue)
-	})
+	return conditionOf(u, v1alpha1.ConditionFieldConflict).Status == metav1.ConditionTrue
 }

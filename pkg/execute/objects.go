@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -27,12 +28,15 @@ func (a conditionApplier) apply(ctx context.Context, o snapshot.ObjectRef, condi
 	u := unstructuredRef(o)
 	list := make([]any, 0, len(conditions))
 	for _, c := range conditions {
+		if c.LastTransitionTime.IsZero() {
+			c.LastTransitionTime.Time = a.now()
+		}
 		list = append(list, map[string]any{
 			"type":               c.Type,
 			"status":             string(c.Status),
 			"reason":             c.Reason,
 			"message":            truncate(c.Message),
-			"lastTransitionTime": a.now().UTC().Format("2006-01-02T15:04:05Z"),
+			"lastTransitionTime": c.LastTransitionTime.UTC().Format("2006-01-02T15:04:05Z"),
 		})
 	}
 	u.Object["status"] = map[string]any{"conditions": list}
@@ -41,6 +45,18 @@ func (a conditionApplier) apply(ctx context.Context, o snapshot.ObjectRef, condi
 		return fmt.Errorf("set condition %s of %s: %w", conditions[0].Type, o, err)
 	}
 	return nil
+}
+
+// conditionOf returns a condition of an object, or zero if it has none of that type.
+func conditionOf(u *unstructured.Unstructured, kind string) metav1.Condition {
+	conditions, _, _ := unstructured.NestedSlice(u.Object, "status", "conditions")
+	for _, item := range conditions {
+		var c metav1.Condition
+		if fields, _ := item.(map[string]any); fields["type"] == kind && runtime.DefaultUnstructuredConverter.FromUnstructured(fields, &c) == nil {
+			return c
+		}
+	}
+	return metav1.Condition{}
 }
 
 func condition(kind string, is bool, reason, message string) metav1.Condition {

@@ -10,7 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -125,7 +125,7 @@ func (w *gangStatusWriter) next() (plan.Status, bool) {
 	return plan.Status{}, false
 }
 
-// write writes a status to the objects of a gang. If the reason has changed, it also updates the condition and records an event.
+// write writes a status to the objects of a gang. If the reason has changed, it also records an event.
 func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	for _, o := range s.Objects() {
 		if o.Kind == "Pod" || o.APIVersion == "apps/v1" || o.Kind == "LeaderWorkerSet" {
@@ -137,7 +137,7 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 			}
 			continue
 		}
-		if err := w.setStatusAnnotations(ctx, o, s); err != nil && !apierrors.IsNotFound(err) {
+		if err := w.setStatus(ctx, o, s); err != nil && !apierrors.IsNotFound(err) {
 			return fmt.Errorf("write scheduling status of %s: %w", o, err)
 		}
 	}
@@ -152,11 +152,6 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	}
 	if s.Reason == previous.Reason {
 		return nil
-	}
-	for _, o := range s.Objects() {
-		if err := w.setScheduledCondition(ctx, o, s); err != nil {
-			return err
-		}
 	}
 	if s.Reason == plan.Running { // The bind has an event of its own.
 		return nil
@@ -177,7 +172,8 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	return nil
 }
 
-func (w *gangStatusWriter) setStatusAnnotations(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
+// setStatus writes the annotations of an object, and then its condition.
+func (w *gangStatusWriter) setStatus(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
 	data, err := json.Marshal(map[string]any{"metadata": map[string]any{
 		"uid": o.UID, // The patch fails for a new object of the same name.
 		"annotations": map[string]any{
@@ -189,7 +185,11 @@ func (w *gangStatusWriter) setStatusAnnotations(ctx context.Context, o snapshot.
 	if err != nil {
 		return err
 	}
-	return w.client.Patch(ctx, unstructuredRef(o), client.RawPatch(types.MergePatchType, data))
+	u := unstructuredRef(o)
+	if err := w.client.Patch(ctx, u, client.RawPatch(types.MergePatchType, data)); err != nil {
+		return err
+	}
+	return w.setScheduledCondition(ctx, u, s)
 }
 
 // detailsValue returns the value of DetailsAnnotation for a merge patch. A nil value removes the annotation.
@@ -200,29 +200,21 @@ func detailsValue(d *plan.Details) any {
 	return d.Text()
 }
 
-// conditionMessage returns the text of a status without the part about what happens next, such as the position in the queue.
-// That part changes often and would soon be wrong, because a condition is written only when the reason changes.
-func conditionMessage(s plan.Status) string {
-	s.NextAction = message.Text{}
-	return s.Paragraph().String()
-}
-
-// setScheduledCondition sets ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other
+// setScheduledCondition updates ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other
 // kinds have no conditions of their own that capmgr could add to.
-func (w *gangStatusWriter) setScheduledCondition(ctx context.Context, o snapshot.ObjectRef, s plan.Status) error {
-	if o.Kind != "RayCluster" && o.Kind != "RayService" {
+func (w *gangStatusWriter) setScheduledCondition(ctx context.Context, u *unstructured.Unstructured, s plan.Status) error {
+	if u.GetKind() != "RayCluster" && u.GetKind() != "RayService" {
 		return nil
 	}
-	c := metav1.Condition{
-		Type:    v1alpha1.ConditionScheduled,
-		Status:  metav1.ConditionFalse,
-		Reason:  string(s.Reason),
-		Message: conditionMessage(s),
+	s.NextAction = message.Text{} // The position in the queue changes too often to be worth a second write.
+	c := condition(v1alpha1.ConditionScheduled, s.Reason == plan.Running, string(s.Reason), s.Paragraph().String())
+	if old := conditionOf(u, c.Type); old.Reason == c.Reason {
+		if old.Message == c.Message {
+			return nil
+		}
+		c.LastTransitionTime = old.LastTransitionTime
 	}
-	if s.Reason == plan.Running {
-		c.Status = metav1.ConditionTrue
-	}
-	return w.conditions.apply(ctx, o, c)
+	return w.conditions.apply(ctx, refOf(u), c)
 }
 
 // maxPodEvents limits how many pods of a gang get an event, because the recorder drops events if too many arrive at once.

@@ -2,6 +2,7 @@ package execute
 
 import (
 	"context"
+	"encoding/json"
 	"strings"
 	"testing"
 	"time"
@@ -9,8 +10,8 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	kubefake "k8s.io/client-go/kubernetes/fake"
 	"k8s.io/client-go/tools/record"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -24,8 +25,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// The annotation always has the latest status. A condition and an event are written only with a new reason, so the
-// condition leaves out the place in the queue.
+// The annotation always has the latest status. The condition leaves out the place in the queue, and an event needs a new reason.
 func TestStatusOnRayCluster(t *testing.T) {
 	scheme := runtime.NewScheme()
 	if err := rayv1.AddToScheme(scheme); err != nil {
@@ -33,20 +33,21 @@ func TestStatusOnRayCluster(t *testing.T) {
 	}
 	rc := &rayv1.RayCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "train", UID: "u"}}
 	var conditions []string
-	events := record.NewFakeRecorder(10)
+	events, now := record.NewFakeRecorder(10), time.Unix(60, 0)
 	env := newEnvironment(Config{
-		Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return time.Unix(0, 0) },
+		Events: events, Cache: state.New(&v1alpha1.Config{}), Now: func() time.Time { return now },
 	})
-	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).
+	c := fake.NewClientBuilder().WithScheme(scheme).WithObjects(rc).WithStatusSubresource(rc).
 		WithInterceptorFuncs(interceptor.Funcs{
 			SubResourceApply: func(
-				_ context.Context, _ client.Client, _ string,
+				ctx context.Context, c client.Client, _ string,
 				o runtime.ApplyConfiguration, _ ...client.SubResourceApplyOption,
 			) error {
-				list, _, _ := unstructured.NestedSlice(
-					o.(interface{ UnstructuredContent() map[string]any }).UnstructuredContent(),
-					"status", "conditions")
-				conditions = append(conditions, list[0].(map[string]any)["message"].(string))
+				patch, _ := json.Marshal(o)
+				if err := c.Status().Patch(ctx, rc, client.RawPatch(types.MergePatchType, patch)); err != nil {
+					return err
+				}
+				conditions = append(conditions, rc.Status.Conditions[0].Message)
 				return nil
 			},
 		}).Build()
@@ -89,6 +90,16 @@ func TestStatusOnRayCluster(t *testing.T) {
 	if _, ok := rc.Annotations[v1alpha1.DetailsAnnotation]; ok || len(conditions) != 2 {
 		t.Errorf("running: got annotations %v and conditions %q, want no details and a second condition",
 			rc.Annotations, conditions)
+	}
+
+	scheduled := now
+	s.LastWritten, now = s.Text(), now.Add(time.Hour)
+	s.Message = message.Plain("its pod crashes")
+	if err := w.write(t.Context(), s); err != nil {
+		t.Fatal(err)
+	}
+	if got := rc.Status.Conditions[0]; got.Message != "its pod crashes." || !got.LastTransitionTime.Time.Equal(scheduled) {
+		t.Errorf("got condition %+v, want the new message and the old time", got)
 	}
 }
 
