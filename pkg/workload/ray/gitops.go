@@ -40,7 +40,7 @@ func keepsMaxReplicas(rc metav1.Object) bool {
 // SuspendOwner returns the GitOps tool that has written the current value of the suspend field, or "" if there is none.
 func SuspendOwner(o metav1.Object) string { return ownerOf(o, "suspend") }
 
-// ownerOf returns the GitOps tool that manages a field of the spec, or of a RayService's rayClusterConfig.
+// ownerOf returns the GitOps tool that manages a field of the spec. In a RayService, capmgr writes only to rayClusterConfig.
 func ownerOf(o metav1.Object, field string) string {
 	for _, entry := range GitOpsFields(o) {
 		var fields struct {
@@ -49,7 +49,8 @@ func ownerOf(o metav1.Object, field string) string {
 		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
 			continue
 		}
-		if fields.Spec["f:"+field] != nil || fields.Spec["f:rayClusterConfig"]["f:"+field] != nil {
+		ofCluster, isService := fields.Spec["f:rayClusterConfig"]
+		if ofCluster["f:"+field] != nil || !isService && fields.Spec["f:"+field] != nil {
 			return gitOpsTools[entry.Manager]
 		}
 	}
