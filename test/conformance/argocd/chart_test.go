@@ -36,6 +36,7 @@ func TestArgoCD(t *testing.T) {
 	t.Run("guide", func(t *testing.T) { e.testAutoscaler(t, "guide") })
 	t.Run("ignored sizes", e.testIgnoredSizes)
 	t.Run("server-side diff", e.testServerSideDiff)
+	t.Run("preempted service", e.testPreemptedService)
 	t.Run("upgrade", e.testUpgrade)
 	t.Run("typing error", e.testTypingError)
 	t.Run("recreated webhook", e.testRecreatedWebhook)

@@ -2,6 +2,7 @@ package argocd
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -28,7 +29,9 @@ apiVersion: ray.io/v1
 kind: RayCluster
 metadata: {name: %[1]s, labels: {kai.scheduler/queue: %[1]s}}
 spec:
-  %[2]s
+  %[2]s` + groups
+
+const groups = `
   headGroupSpec:
     template: {spec: {containers: [{name: head, image: ray, resources: {limits: {cpu: "2", memory: 1Gi}}}]}}
   workerGroupSpecs:
@@ -56,7 +59,12 @@ spec:
 // deployCluster commits NAME/cluster.yaml with an additional field, and syncs it.
 func (e *env) deployCluster(t *testing.T, name, field string, r recipe) {
 	t.Helper()
-	e.commit(t, fmt.Sprintf("mkdir %[1]s; echo '"+clusterManifest+"' >%[1]s/cluster.yaml", name, field))
+	e.deploy(t, name, fmt.Sprintf(clusterManifest, name, field), r)
+}
+
+func (e *env) deploy(t *testing.T, name, manifest string, r recipe) {
+	t.Helper()
+	e.commit(t, fmt.Sprintf("mkdir %[1]s; echo '%[2]s' >%[1]s/cluster.yaml", name, manifest))
 	check(t, e.ApplyText(t.Context(), fmt.Sprintf(applicationManifest, name, e.Home, r.compareOptions, r.ignoredFields, r.syncOptions)))
 	e.awaitSynced(t, name)
 }
@@ -119,6 +127,41 @@ func (e *env) testServerSideDiff(t *testing.T) {
 		e.AwaitPods(t, workersOf(name), min(replicas, gpuLimit), 0)
 		e.awaitSynced(t, name)
 	}
+}
+
+const serviceManifest = `
+apiVersion: ray.io/v1
+kind: RayService
+metadata: {name: served, labels: {kai.scheduler/queue: served, priorityClassName: train}}
+spec:
+  serveConfigV2: "applications: [{name: model, import_path: model.app}]"
+  rayClusterConfig:
+    suspend: false`
+
+const urgentManifest = `
+apiVersion: ray.io/v1
+kind: RayCluster
+metadata: {name: urgent, namespace: research, labels: {kai.scheduler/queue: served, priorityClassName: inference}}
+spec:` + groups
+
+// testPreemptedService preempts a RayService with suspend: false in Git twice. Nothing else suspends a service.
+func (e *env) testPreemptedService(t *testing.T) {
+	const name, pods = "served", "'kai.scheduler/queue=served,ray.io/cluster!=urgent'"
+	e.Run(t, "capmgr create queue served --gpus 1")
+	e.deploy(t, name, serviceManifest+strings.ReplaceAll(groups, "\n", "\n  "), recipe{})
+	e.AwaitPods(t, pods, 2, 0)
+	preempt := func(pendingPods int) {
+		check(t, e.ApplyText(t.Context(), urgentManifest))
+		e.AwaitPods(t, workersOf("urgent"), 1, 0)
+		e.awaitSynced(t, name)
+		e.AwaitPods(t, pods, 0, pendingPods)
+		e.Await(t, "capmgr explain -n research rayservice/served", "WaitingForQuota")
+		e.Run(t, "kubectl -n research delete raycluster urgent")
+		e.AwaitPods(t, pods, 2, 0)
+	}
+	preempt(0) // Argo CD resets the field of the RayService, but KubeRay does not copy it to an existing RayCluster.
+	e.staysSynced(t, name, func() { preempt(2) })
+	e.Await(t, "kubectl -n research events --for rayservice/served", "Argo CD undoes suspensions")
 }
 
 // testUndoneSuspension lets a cluster with suspend: false in Git reach its maximum runtime twice.
