@@ -6,7 +6,7 @@ spec:
   limits: {nvidia.com/gpu: 8}
   template:
     metadata:
-      # NVIDIA's device plugin runs only on nodes with this label.
+      # NVIDIA's device plugin runs only on nodes with this label. Allow only instance types with NVIDIA GPUs below.
       labels: {nvidia.com/gpu.present: "true"}
     spec:
       nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: default}

@@ -97,7 +97,8 @@ func untolerated(tolerations []corev1.Toleration, taints []corev1.Taint) string 
 // addGPULabel says how to add gpuPresentLabel to all nodes in the same group as n.
 func addGPULabel(n *corev1.Node) string {
 	if pool := n.Labels["karpenter.sh/nodepool"]; pool != "" {
-		return "Add the label " + gpuPresentLabel + `: "true" to spec.template.metadata.labels of NodePool ` + pool
+		return "Add the label " + gpuPresentLabel + `: "true" to spec.template.metadata.labels of NodePool ` + pool +
+			", and allow only instance types with NVIDIA GPUs in it"
 	}
 	if group := n.Labels["eks.amazonaws.com/nodegroup"]; group != "" {
 		return fmt.Sprintf("aws eks update-nodegroup-config --cluster-name CLUSTER --nodegroup-name %s --labels "+

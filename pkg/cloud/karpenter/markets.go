@@ -38,6 +38,10 @@ func (p *Provider) Markets(ctx context.Context, name, capacityType string) ([]cl
 }
 
 func (p *nodePool) markets(wanted string) (markets []cloud.Market) {
+	// Since Karpenter 1.16, a NodePool can rule out all instance types with NVIDIA GPUs by this label.
+	if !p.Spec.Template.Spec.Requirements.allow(map[string]string{"nvidia.com/gpu.present": "true"}) {
+		return nil
+	}
 	capacityTypes := []string{v1alpha1.CapacityTypeOnDemand}
 	if wanted == v1alpha1.CapacityTypeSpot || p.requirements().restrict(capacityTypeLabel) {
 		capacityTypes = append(capacityTypes, v1alpha1.CapacityTypeSpot)

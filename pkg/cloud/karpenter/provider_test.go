@@ -221,6 +221,8 @@ func TestMarkets(t *testing.T) {
 		prefix + "gpu-count, operator: Gte, values: ['8']}":                                 "[{g5.48xlarge on-demand} {g6.48xlarge on-demand}]",
 		prefix + "gpu-count, operator: DoesNotExist}":                                       "[]",
 		prefix + "category, operator: In, values: [c, m, r]}":                               "[]",
+		"{key: nvidia.com/gpu.present, operator: DoesNotExist}":                             "[]",
+		small + "\n      - {key: nvidia.com/gpu.present, operator: Exists}":                 "[{g5.xlarge on-demand} {g6.xlarge on-demand}]",
 		"{key: kubernetes.io/arch, operator: In, values: [arm64]}":                          "[]",
 		small + "\n      - " + prefix + "gpu-name, operator: NotIn, values: [l4]}":          "[{g5.xlarge on-demand}]",
 		small + "\n      - {key: karpenter.sh/capacity-type, operator: In, values: [spot]}": "[{g5.xlarge spot} {g6.xlarge spot}]",
