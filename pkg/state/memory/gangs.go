@@ -65,7 +65,7 @@ type Gang struct {
 	// IsFragile and AwaitsGroupSince are the fields of the same names in snapshot.RayProgram.
 	IsFragile        bool      `json:"fragile,omitempty"`
 	AwaitsGroupSince time.Time `json:"awaitsGroupSince,omitzero"`
-	// LastAnswer is nil unless the Ray head has fallen silent. It is replaced and never modified.
+	// LastAnswer is replaced and never modified.
 	LastAnswer *lastAnswer `json:"lastAnswer,omitempty"`
 	// AwaitedReplicas has the size that each worker group must reach for the placement group that waits.
 	AwaitedReplicas map[string]int `json:"awaitedReplicas,omitempty"`
@@ -108,6 +108,7 @@ func (r *Gang) rank() int {
 func (r *Gang) withoutWaits() Gang {
 	rest := *r
 	rest.WaitingSince, rest.BelowMinimumSince, rest.Reserved = time.Time{}, time.Time{}, false
+	rest.LastAnswer = nil // It changes with every worker that starts.
 	return rest
 }
 

@@ -1,9 +1,12 @@
 package memory
 
-import "github.com/capmgr/capmgr/pkg/model/snapshot"
+import (
+	"slices"
 
-// lastAnswer is what a Ray head said about its workers before it fell silent. The answers of other heads are not saved, because they change
-// all the time, and a new leader can ask again.
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// lastAnswer is what a Ray head last said about its workers. It holds if the head is silent when the next leader asks.
 type lastAnswer struct {
 	Serves  bool           `json:"serves,omitempty"`
 	Workers []equalWorkers `json:"workers,omitempty"`
@@ -19,11 +22,13 @@ type equalWorkers struct {
 
 func shortUID(p *snapshot.Pod) string { return p.UID[max(0, len(p.UID)-8):] }
 
-// keepLastAnswer saves the answer of a silent head, or restores it if only an earlier leader has heard it. It returns the workers whose
-// work it has restored.
+// keepLastAnswer saves the answer of a head, or restores it if only an earlier leader has heard it. It returns the workers whose work it has
+// restored. Nothing is saved for an ordinary cluster, whose head answers and whose workers can all leave alone.
 func (r *Gang) keepLastAnswer(g *snapshot.Gang) map[*snapshot.Pod]bool {
+	isTied := func(p *snapshot.Pod) bool { return p.IsFragile() || p.RayWork.Unit != "" }
+	isOrdinary := g.RayAnswers() && (!g.Ray.Program.IsReported || !slices.ContainsFunc(g.Members, isTied))
 	switch {
-	case g.Ray.Status == nil || g.RayAnswers() || !g.HasRunningPods():
+	case g.Ray.Status == nil || isOrdinary || !g.HasRunningPods():
 		r.LastAnswer = nil
 	case g.Ray.Program.IsReported:
 		r.LastAnswer = lastAnswerOf(g)
