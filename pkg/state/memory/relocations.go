@@ -75,12 +75,18 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 
 // awaitsPodsUntil extends replacementTimeout for pods that take long to leave, for example because they save a checkpoint.
 func (r *relocation) awaitsPodsUntil(s *snapshot.Snapshot) time.Time {
-	if g := s.Gang(r.Gang); g != nil && slices.ContainsFunc(g.Members, (*snapshot.Pod).GoesSoon) {
+	if slices.ContainsFunc(s.Gangs, r.isLeaving) {
 		r.goneAt = time.Time{}
 		return r.At.Add(relocationTimeout)
 	}
 	r.goneAt = cmp.Or(r.goneAt, s.Now)
 	return r.At.Add(max(replacementTimeout, r.goneAt.Sub(r.At)+time.Minute))
+}
+
+// isLeaving reports whether a gang has moved pods that are still terminating. Once their owner is gone, each may be a gang of its own.
+func (r *relocation) isLeaving(g *snapshot.Gang) bool {
+	isOrphan := g.Deleted && slices.ContainsFunc(r.pods, func(p *snapshot.Pod) bool { return p.UID == g.UID })
+	return (g.ID == r.Gang || isOrphan) && slices.ContainsFunc(g.Members, (*snapshot.Pod).GoesSoon)
 }
 
 // replacements counts the owner's pods that take the place of the moved ones. The running ones are counted by subgroup.
