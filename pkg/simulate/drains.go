@@ -47,18 +47,32 @@ func podsOfWorkers(workers []plan.RemovedWorker) (pods []plan.PodRef) {
 	return pods
 }
 
-// hurryDrains ends drains at their urgent deadlines. The pods still get their whole grace period, counted from the beginning of the drain.
+// hurryDrains ends drains at their urgent deadlines. As in the real executor, that applies to all pods of the same stop.
 func (e *executor) hurryDrains(deadlines map[string]time.Time) {
 	for _, uid := range slices.Sorted(maps.Keys(deadlines)) {
-		p := store.ByUID[*corev1.Pod](e.cluster.Objects, types.UID(uid)).DeepCopy()
-		if p == nil || p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil || p.Labels[ray.ClusterLabel] == "" {
+		awaited := store.ByUID[*corev1.Pod](e.cluster.Objects, types.UID(uid))
+		if awaited == nil || timeToCut(awaited, deadlines[uid]) <= 0 {
 			continue
 		}
-		grace := ptr.Deref(p.Spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
-		if cut := min(int64(p.DeletionTimestamp.Sub(deadlines[uid])/time.Second), *p.DeletionGracePeriodSeconds-grace); cut > 0 {
-			p.DeletionTimestamp.Time = p.DeletionTimestamp.Add(-time.Duration(cut) * time.Second)
-			*p.DeletionGracePeriodSeconds -= cut
-			e.cluster.Put(p)
+		for _, p := range slices.Clone(store.List[*corev1.Pod](e.cluster.Objects)) {
+			isOfSameStop := p.Namespace == awaited.Namespace && p.Labels[ray.ClusterLabel] == awaited.Labels[ray.ClusterLabel] &&
+				p.DeletionTimestamp.Equal(awaited.DeletionTimestamp)
+			if cut := timeToCut(p, deadlines[uid]); isOfSameStop && cut > 0 {
+				p = p.DeepCopy()
+				p.DeletionTimestamp.Time = p.DeletionTimestamp.Add(-cut)
+				*p.DeletionGracePeriodSeconds -= int64(cut / time.Second)
+				e.cluster.Put(p)
+			}
 		}
 	}
+}
+
+// timeToCut returns how much sooner a pod is gone if its drain ends at a deadline. It still gets its whole grace period, counted from the
+// beginning of the drain.
+func timeToCut(p *corev1.Pod, deadline time.Time) time.Duration {
+	if p.DeletionTimestamp == nil || p.DeletionGracePeriodSeconds == nil || p.Labels[ray.ClusterLabel] == "" {
+		return 0
+	}
+	grace := ptr.Deref(p.Spec.TerminationGracePeriodSeconds, corev1.DefaultTerminationGracePeriodSeconds)
+	return min(p.DeletionTimestamp.Sub(deadline).Truncate(time.Second), time.Duration(*p.DeletionGracePeriodSeconds-grace)*time.Second)
 }
