@@ -148,7 +148,7 @@ func canLeaveAlone(g *gang.Info, p *snapshot.Pod) bool {
 // mayRestart reports whether a gang may be restarted as a whole, because it saves checkpoints or the configured consolidation covers it.
 func (rn *renewer) mayRestart(g *gang.Info, p *snapshot.Pod, r *renewal) bool {
 	saves := g.CheckpointInterval > 0 || preempt.SavesWhenEvicted(g, p)
-	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted
+	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted && len(g.Running) <= maxRestartedPods
 	return (saves && resumes && rn.snapshot.Limits.MovesCheckpointedWork) || rn.isConsolidated(g, r)
 }
 

@@ -21,8 +21,11 @@ import (
 const (
 	// maxRenewals is how many nodes are replaced at a time, apart from those that go anyway.
 	maxRenewals = 3
-	// maxRenewalTrials limits for how many nodes one decision searches.
+	// maxExaminedNodes limits on how many nodes one decision looks at the work, and maxRenewalTrials for how many it searches successors.
+	maxExaminedNodes = 64
 	maxRenewalTrials = 8
+	// maxRestartedPods is the size of the largest gang that is restarted for a node that could stay.
+	maxRestartedPods = 256
 )
 
 // renewer replaces the nodes that are outdated, about to go, or needlessly expensive.
@@ -35,8 +38,8 @@ type renewer struct {
 	// warm has the empty outdated nodes that need a successor, with the queue for which each is kept.
 	warm map[*snapshot.Node]string
 	// active has the renewals that are under way.
-	active []*renewal
-	trials int
+	active           []*renewal
+	examined, trials int
 	// leaving has the pods that these will move.
 	leaving map[*snapshot.Pod]bool
 	// requests buys the successors of one node. The next decision sees them, and may buy for the next node.
@@ -95,6 +98,9 @@ func (rn *renewer) renew() {
 // advance plans a renewal. If that is not possible, it returns why, and the caller has to roll back.
 func (rn *renewer) advance(r *renewal) plan.NodeObstacle {
 	defer r.node.BlamePanic()
+	if rn.examined++; rn.examined > maxExaminedNodes {
+		return rn.tryNextMinute(plan.AwaitsTurn)
+	}
 	if obstacle := rn.findParts(r); obstacle != "" {
 		return obstacle
 	}
@@ -109,10 +115,14 @@ func (rn *renewer) advance(r *renewal) plan.NodeObstacle {
 		return rn.renewWarm(r)
 	}
 	if rn.trials++; rn.trials > maxRenewalTrials || rn.isTruncated() {
-		rn.requeueAt(rn.now.Truncate(time.Minute).Add(time.Minute))
-		return plan.AwaitsTurn
+		return rn.tryNextMinute(plan.AwaitsTurn)
 	}
 	return rn.findSuccessors(r)
+}
+
+func (rn *renewer) tryNextMinute(obstacle plan.NodeObstacle) plan.NodeObstacle {
+	rn.requeueAt(rn.now.Truncate(time.Minute).Add(time.Minute))
+	return obstacle
 }
 
 // obstacleToTurn applies the limits on how many nodes are replaced at a time. A gang that has more nodes than its NodePool allows can

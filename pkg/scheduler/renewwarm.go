@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -96,8 +95,7 @@ func (rn *renewer) renewWarm(r *renewal) plan.NodeObstacle {
 	case isLimited:
 		return plan.LimitForbids
 	default:
-		rn.requeueAt(rn.now.Truncate(time.Minute).Add(time.Minute))
-		return plan.NoSuccessor
+		return rn.tryNextMinute(plan.NoSuccessor)
 	}
 	return ""
 }
