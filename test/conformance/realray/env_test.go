@@ -58,37 +58,48 @@ const (
 
 func (r release) version() string { return os.Getenv("CAPMGR_RAY_" + strings.ToUpper(string(r))) }
 
-// newEnv returns an environment for a test in which no worker is lost by surprise, so Ray may take long to declare one dead.
+// patientHealthChecks lets Ray take long to declare a worker dead.
+const patientHealthChecks = "RAY_health_check_failure_threshold=30"
+
+// newEnv returns an environment for a test in which no worker is lost by surprise.
 func newEnv(t *testing.T) *env {
 	t.Helper()
-	return startEnv(t, current, false, "RAY_health_check_failure_threshold=30")
+	return startEnv(t, current, false, patientHealthChecks)
 }
 
 func startEnv(t *testing.T, ray release, buysSpot bool, variables ...string) *env {
+	t.Helper()
+	config := "testdata/config.yaml"
+	aws := stack.AWSConfig()
+	aws.Delays.Launch, aws.Delays.Ready = fakeaws.For(5*time.Second), fakeaws.For(22*time.Second)
+	aws.Delays.GPU = fakeaws.For(5 * time.Second)
+	if buysSpot {
+		config = "testdata/spot.yaml"
+		aws.InterruptionQueue, aws.Groups[0].CapacityType = "capmgr", fakeaws.Spot
+	}
+	e := startCluster(t, ray, stack.Options{Config: config, AWS: aws}, variables...)
+	e.startManager(t)
+	return e
+}
+
+// startCluster starts everything except the manager.
+func startCluster(t *testing.T, ray release, options stack.Options, variables ...string) *env {
 	t.Helper()
 	if ray.version() == "" {
 		t.Skip("requires Ray and a network namespace: run make test-real-ray")
 	}
 	ctrllog.SetLogger(logr.Discard())
 	must(t, podrunner.Isolate())
-	config, err := filepath.Abs("testdata/config.yaml")
+	config, err := filepath.Abs(options.Config)
 	must(t, err)
 	bin, err := filepath.Abs("../../../_output/ray/" + ray.version() + "-libraries/bin")
 	must(t, err)
 	programs, err := filepath.Abs("programs")
 	must(t, err)
-	aws := stack.AWSConfig()
-	aws.Delays.Launch, aws.Delays.Ready = fakeaws.For(5*time.Second), fakeaws.For(22*time.Second)
-	aws.Delays.GPU = fakeaws.For(5 * time.Second)
-	if buysSpot {
-		config = filepath.Join(filepath.Dir(config), "spot.yaml")
-		aws.InterruptionQueue, aws.Groups[0].CapacityType = "capmgr", fakeaws.Spot
-	}
 
 	e := &env{storage: t.TempDir()}
-	e.Stack, err = stack.Start(t.Context(), stack.Options{
-		Dir: filepath.Join(t.TempDir(), "stack"), Config: config, AWS: aws, RealPods: true,
-	})
+	options.Dir, options.Config, options.RealPods = filepath.Join(t.TempDir(), "stack"), config, true
+	e.Stack, err = stack.Start(t.Context(), options)
 	must(t, err)
 	t.Cleanup(func() { must(t, e.Stop()) })
 	e.pods, err = podrunner.Start(podrunner.Options{
@@ -104,9 +115,13 @@ func startEnv(t *testing.T, ray release, buysSpot bool, variables ...string) *en
 		must(t, e.pods.Stop())
 	})
 	must(t, e.AddNode(t.Context(), "cpu-1", "64", "256Gi", 0))
+	return e
+}
+
+func (e *env) startManager(t *testing.T) {
+	t.Helper()
 	must(t, e.StartManager(t.Context()))
 	must(t, e.AwaitWebhook(t.Context()))
-	return e
 }
 
 // await polls until done returns true. It fails at once if done returns an error or a pod cannot be run.

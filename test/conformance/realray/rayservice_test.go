@@ -52,6 +52,8 @@ func (e *env) startRayService(t *testing.T, service *rayv1.RayService) *rayv1.Ra
 
 // predict sends a request to the Kubernetes Service of a RayService. The API server passes it on to one of the ready pods.
 func (e *env) predict(ctx context.Context, service *rayv1.RayService, input int) (p prediction, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
 	body, err := e.Kube.CoreV1().Services(service.Namespace).
 		ProxyGet("http", service.Name+"-serve-svc", "serve", "/", map[string]string{"input": strconv.Itoa(input)}).DoRaw(ctx)
 	if err == nil {
@@ -89,12 +91,12 @@ type load struct {
 	stopped atomic.Bool
 
 	mu      sync.Mutex
-	answers map[string]int // The keys are the names of workers.
+	answers []string // It has the name of the worker for each answer, in the order of their arrival.
 	failure error
 }
 
 func (e *env) startLoad(t *testing.T, service *rayv1.RayService, clients int) *load {
-	l := &load{answers: map[string]int{}}
+	l := &load{}
 	var input atomic.Int32
 	service = service.DeepCopy()
 	for range clients {
@@ -116,16 +118,26 @@ func (l *load) record(p prediction, err error) {
 		l.stopped.Store(true)
 		return
 	}
-	l.answers[p.Worker]++
+	l.answers = append(l.answers, p.Worker)
+}
+
+// result returns the number of answers of each worker so far, and the errors of all requests.
+func (l *load) result() (map[string]int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	counts := map[string]int{}
+	for _, worker := range l.answers {
+		counts[worker]++
+	}
+	return counts, l.failure
 }
 
 // awaitAnswers waits until this many workers have answered. It fails as soon as a request does.
 func (e *env) awaitAnswers(t *testing.T, l *load, workers int) {
 	t.Helper()
 	e.await(t, fmt.Sprintf("answers from %d workers", workers), func(context.Context) (bool, error) {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		return len(l.answers) >= workers, l.failure
+		counts, err := l.result()
+		return len(counts) >= workers, err
 	})
 }
 
@@ -134,6 +146,7 @@ func (l *load) stop(t *testing.T) {
 	t.Helper()
 	l.stopped.Store(true)
 	l.clients.Wait()
-	must(t, l.failure)
-	t.Logf("the workers answered these numbers of requests: %v", l.answers)
+	counts, err := l.result()
+	must(t, err)
+	t.Logf("the workers answered these numbers of requests: %v", counts)
 }

@@ -163,8 +163,8 @@ func TestServeSurvives(t *testing.T) {
 		after := s.startLoad(t, service, 4)
 		s.awaitAnswers(t, after, 2)
 		after.stop(t)
-		for worker := range before.answers {
-			if after.answers[worker] > 0 {
+		for _, worker := range before.answers {
+			if slices.Contains(after.answers, worker) {
 				return
 			}
 		}
