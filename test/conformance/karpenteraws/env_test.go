@@ -44,8 +44,8 @@ func eventually(t *testing.T, what string, done wait.ConditionWithContextFunc) {
 	}
 }
 
-// newEnv starts a cluster with Karpenter.
-func newEnv(t *testing.T) env {
+// requireSuite skips a test outside of its make target, and returns the directories of the programs and their manifests.
+func requireSuite(t *testing.T) (bin, share string) {
 	if os.Getenv("CAPMGR_KARPENTER_AWS") == "" {
 		t.Skip("requires Karpenter's provider for AWS: run make test-karpenter-aws")
 	}
@@ -54,20 +54,32 @@ func newEnv(t *testing.T) env {
 	if slices.ContainsFunc(interfaces, func(i net.Interface) bool { return i.Flags&(net.FlagUp|net.FlagLoopback) == net.FlagUp }) {
 		t.Fatal("the network has more than a loopback interface: run make test-karpenter-aws")
 	}
-	bin, share, err := localcluster.Output()
+	bin, share, err = localcluster.Output()
 	check(t, err)
-	e := env{adminshell.Start(t, stack.Options{
+	return bin, share
+}
+
+// startCluster starts a cluster with one node and KubeRay. Commands find a copy of deploy/ in its Home.
+func startCluster(t *testing.T, o stack.Options) env {
+	e := env{adminshell.Start(t, o)}
+	check(t, e.AddNode(t.Context(), "system", "64", "256Gi", 0))
+	check(t, e.Apply(t.Context(), "testdata/kuberay.yaml"))
+	// The webhooks get more time, because pods would otherwise miss them at random on a busy machine.
+	e.Run(t, `cp -r "$ROOT/deploy" .; sed -i 's/timeoutSeconds: .*/timeoutSeconds: 30/' deploy/chart/templates/webhook.yaml deploy/capmgr.yaml`)
+	return e
+}
+
+// newEnv starts a cluster with Karpenter.
+func newEnv(t *testing.T) env {
+	bin, share := requireSuite(t)
+	e := startCluster(t, stack.Options{
 		AWS: &account, CRDs: []string{filepath.Join(share, "karpenter-aws", "crds")},
 		AdmissionPlugins: []string{"ExtendedResourceToleration"}, // EKS enables it.
-	})}
+	})
 	e.Diagnosis = "kubectl get nodepools,nodeclaims,capacityrequests -o wide; kubectl get events --field-selector type=Warning"
-	check(t, e.AddNode(t.Context(), "system", "64", "256Gi", 0))
 	e.Run(t, "kubectl label --overwrite node system kubernetes.io/os=linux topology.kubernetes.io/zone=us-east-1a")
 	e.startKarpenter(t, filepath.Join(bin, "karpenter-aws"), filepath.Join(share, "karpenter-aws", "chart"))
 	check(t, e.Apply(t.Context(), "testdata/cluster.yaml"))
-
-	// The webhooks get more time, because pods would otherwise miss them at random on a busy machine.
-	e.Run(t, `cp -r "$ROOT/deploy" .; sed -i 's/timeoutSeconds: .*/timeoutSeconds: 30/' deploy/chart/templates/webhook.yaml`)
 	return e
 }
 

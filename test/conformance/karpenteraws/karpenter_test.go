@@ -53,25 +53,6 @@ func TestProvider(t *testing.T) {
 	t.Run("quota", e.testQuota)
 }
 
-// install runs each installation that a page shows, and leaves the last one in place.
-func (e env) install(t *testing.T, page string) {
-	pages, err := docs.CommandsAt(e.Root, docs.Installation)
-	check(t, err)
-	for _, c := range pages[page] {
-		if strings.HasPrefix(c.Text, "helm install capmgr ") {
-			e.Run(t, "helm uninstall capmgr --namespace capmgr-system --ignore-not-found --wait --cascade foreground; "+c.Text)
-			e.expectNoError(t, "capmgr doctor", "manager")
-		}
-	}
-}
-
-// expectNoError looks at doctor's report once one of its checks has passed.
-func (e env) expectNoError(t *testing.T, doctor, passed string) {
-	if report := e.Await(t, doctor, "ok +"+passed); regexp.MustCompile("(?m)^error").MatchString(report) {
-		t.Errorf("doctor reports an error:\n%s", report)
-	}
-}
-
 // followGuide runs the commands of the guide, except for those that need the Internet or a real Ray head.
 func (e env) followGuide(t *testing.T) {
 	pages, err := docs.ReadPages(e.Root)

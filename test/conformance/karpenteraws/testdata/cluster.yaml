@@ -19,14 +19,3 @@ spec:
       requirements:
       - {key: karpenter.k8s.aws/instance-family, operator: In, values: [m5]}
       - {key: karpenter.sh/capacity-type, operator: In, values: [on-demand]}
----
-# The operator runs as a process, but capmgr doctor looks for its Deployment.
-apiVersion: apps/v1
-kind: Deployment
-metadata: {name: kuberay-operator, namespace: default}
-spec:
-  selector: {matchLabels: {app: kuberay}}
-  template:
-    metadata: {labels: {app: kuberay}}
-    spec:
-      containers: [{name: kuberay-operator, image: "quay.io/kuberay/operator:v1.8.0"}]
