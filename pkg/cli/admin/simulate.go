@@ -36,6 +36,7 @@ type simulateOptions struct {
 	expect, spareFactor                           float64
 	refusals                                      []string
 	spot                                          map[string]string
+	spotShortage                                  string
 	others                                        otherSystemsOptions
 
 	// warnings receives the warnings about the trace and the Queues.
@@ -86,6 +87,8 @@ For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 		"let a zone or node group have no capacity during a part of the trace, such as us-east-1a=2h-4h")
 	f.StringToStringVar(&o.spot, "spot", nil,
 		"treat a node group as Spot instances with this mean time until an interruption, such as workers=1d")
+	f.StringVar(&o.spotShortage, "spot-shortage", "",
+		"let each group of --spot lose all its instances together, and then stay empty for this long, such as 1h")
 	f.Float64Var(&o.spareFactor, "spare-factor", 0,
 		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
 	o.others.addFlags(cmd)
@@ -234,6 +237,21 @@ func (o simulateOptions) setCloud(r *replay.Replay) error {
 		}
 		r.SpotLifetimes[name] = mean
 	}
+	return o.setSpotShortage(r)
+}
+
+func (o simulateOptions) setSpotShortage(r *replay.Replay) error {
+	if o.spotShortage == "" {
+		return nil
+	}
+	if len(r.SpotLifetimes) == 0 {
+		return fmt.Errorf("--spot-shortage %s needs Spot instances; name their node group with --spot, such as workers=1d", o.spotShortage)
+	}
+	shortage, err := v1alpha1.ParseDuration(o.spotShortage)
+	if err != nil || shortage < 0 || shortage >= slices.Min(slices.Collect(maps.Values(r.SpotLifetimes))) {
+		return fmt.Errorf("--spot-shortage %s: want a duration that is shorter than every duration in --spot, such as 1h", o.spotShortage)
+	}
+	r.SpotShortage = shortage
 	return nil
 }
 

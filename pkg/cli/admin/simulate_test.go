@@ -26,11 +26,16 @@ func TestSimulatedCloudFlags(t *testing.T) {
 		"--others-spot=yes":            "always, never or checkpoints",
 		"--expected-runtime=NaN":       "from 0 to 100",
 		"--spare-factor=NaN":           "from 0 to 100",
+
+		"--spot-shortage=1h":                        "needs Spot instances",
+		"--spot-shortage=1h --spot=g5-xlarge-a=1d":  "",
+		"--spot-shortage=1d --spot=g5-xlarge-a=1d":  "shorter than",
+		"--spot-shortage=-1h --spot=g5-xlarge-a=1d": "want a duration",
 	} {
 		cmd := newSimulateCommand()
 		cmd.SetOut(io.Discard)
 		cmd.SetErr(io.Discard)
-		cmd.SetArgs([]string{"--trace=../../../docs/simulate/trace.csv", "--config=../../../docs/simulate/week.yaml", flag})
+		cmd.SetArgs(strings.Fields("--trace=../../../docs/simulate/trace.csv --config=../../../docs/simulate/week.yaml " + flag))
 		err := cmd.ExecuteContext(t.Context())
 		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", flag, err, want)

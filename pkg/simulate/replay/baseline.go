@@ -27,7 +27,7 @@ func (r *Replay) GangsOnly() *Result {
 }
 
 // Consolidating runs the jobs with the scheduler of GangsOnly and with Karpenter, which moves jobs that can save a checkpoint in
-// order to empty nodes.
+// order to empty nodes or to replace them with cheaper ones.
 func (r *Replay) Consolidating() *Result {
 	b := r.newBaseline(true, KarpenterIdleTime)
 	return b.runWith(&karpenter{baseline: b}, "gang scheduler + Karpenter")
@@ -196,7 +196,7 @@ func (b *baseline) drain(m *machine) {
 		if p.started.IsZero() {
 			continue
 		}
-		b.stop(p.run, b.now, false)
+		b.stop(p.run, b.now, moved)
 		p.hold(1)
 		saved := b.now.Add(p.CheckpointTime)
 		b.busyUntil = timeline.Latest(b.busyUntil, saved)
@@ -215,7 +215,7 @@ func (b *baseline) interrupt(m *machine) {
 	}
 	for _, p := range slices.Clone(m.pods) {
 		if !p.started.IsZero() && slices.Contains(p.nodes, m) {
-			b.stop(p.run, b.now, true)
+			b.stop(p.run, b.now, interrupted)
 			b.requeue(p)
 		}
 	}

@@ -114,7 +114,7 @@ func TestPartsOfTheWait(t *testing.T) {
 	at := func(minutes int) time.Time { return traceStart.Add(time.Duration(minutes) * time.Minute) }
 	l.start(large, at(4), &events, func() error { return nil })
 	l.start(small, at(4), &events, nil)
-	l.stop(small, at(34), true)
+	l.stop(small, at(34), interrupted)
 	l.start(small, at(40), &events, func() error { return nil })
 	if err := events.Run(at(100)); err != nil {
 		t.Fatal(err)

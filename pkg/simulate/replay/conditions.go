@@ -1,10 +1,7 @@
 package replay
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
 	"hash/fnv"
-	"math"
 	"slices"
 	"time"
 
@@ -23,7 +20,7 @@ type Refusal struct {
 // refuses reports whether the cloud has no capacity for a node group in a zone.
 func (r *Replay) refuses(group, zone string, now time.Time) bool {
 	at := now.Sub(traceStart)
-	return slices.ContainsFunc(r.Refusals, func(r Refusal) bool {
+	return r.isPoolEmpty(group, at) || slices.ContainsFunc(r.Refusals, func(r Refusal) bool {
 		return (r.Where == zone || r.Where == group) && r.From <= at && at < r.Until
 	})
 }
@@ -46,21 +43,6 @@ func TraceGroups(config *v1alpha1.Config, cluster *simulate.ClusterSnapshot, typ
 		}
 	}
 	return groups, nil
-}
-
-// spotNotice is the time from the announcement of a Spot interruption to the end of the instance.
-const spotNotice = 2 * time.Minute
-
-// interruptedAt returns when the cloud announces that it will take an instance back, or zero if it never does. Lifetimes are
-// exponentially distributed. They are derived from a hash of the instance ID, so that a replay is repeatable.
-func (r *Replay) interruptedAt(g *simulate.Group, i *simulate.Instance) time.Time {
-	mean := r.SpotLifetimes[g.Name]
-	if mean == 0 {
-		return time.Time{}
-	}
-	sum := sha256.Sum256([]byte(i.ID))
-	uniform := (float64(binary.BigEndian.Uint16(sum[:])) + 1) / (1 << 16)
-	return i.Launched.Add(r.BootTime(g, i) + time.Duration(-math.Log(uniform)*float64(mean)))
 }
 
 // groups returns the node groups for the run of one system.

@@ -23,7 +23,7 @@ const (
 )
 
 // karpenter models Karpenter with the policy WhenEmptyOrUnderutilized, and with consolidateAfter set to the idle time.
-// Jobs that cannot save a checkpoint on eviction are treated as having the annotation karpenter.sh/do-not-disrupt.
+// Jobs without any checkpoints are treated as having the annotation karpenter.sh/do-not-disrupt.
 type karpenter struct {
 	*baseline
 
@@ -136,7 +136,7 @@ func (k *karpenter) survey() *survey {
 		if m.free() > s.nominated[m] {
 			s.targets = append(s.targets, m)
 		}
-		isPinned := slices.ContainsFunc(m.pods, func(p *placement) bool { return p.CheckpointTime == 0 })
+		isPinned := slices.ContainsFunc(m.pods, func(p *placement) bool { return !p.hasCheckpoints() })
 		if !isPinned && !m.hasPlaceholder && !m.reserved && s.nominated[m] == 0 {
 			s.candidates = append(s.candidates, m)
 		}
@@ -225,8 +225,10 @@ func (s *survey) consolidate(nodes []*machine) *command {
 	g := s.pools[k]
 	// Replacing a node with an identical one would evict its pods for nothing.
 	replacesItself := slices.ContainsFunc(nodes, func(m *machine) bool { return m.pool == g })
+	// The feature gate SpotToSpotConsolidation is off by default.
+	isSpotToSpot := g.isSpot() && !slices.ContainsFunc(nodes, func(m *machine) bool { return !m.pool.isSpot() })
 	pods.fill(g, g.slots)
-	if pods.slots() > 0 || g.price >= price || replacesItself {
+	if pods.slots() > 0 || g.price >= price || replacesItself || isSpotToSpot {
 		return nil
 	}
 	return &command{nodes: nodes, movesPods: true, replacement: g}

@@ -27,6 +27,11 @@ type ledger struct {
 	busyUntil time.Time
 	// patience is the longest time for which a node group keeps idle nodes.
 	patience time.Duration
+	// shortage is the longest time for which a Spot pool stays empty.
+	shortage time.Duration
+
+	moves       int
+	lostByMoves float64
 
 	pullTime time.Duration
 	// pulledAt says when each node that has been given a pod has the image.
@@ -43,8 +48,10 @@ type run struct {
 	gang snapshot.GangID
 
 	submitted time.Time
-	// pulledAt is when all nodes of the job have its image.
-	pulledAt time.Time
+	// readyAt is when all nodes of the job have its image, and its previous attempt has saved its checkpoint.
+	readyAt time.Time
+	// movedAt is when a move stopped the job. It is reset when the job starts again.
+	movedAt time.Time
 	// first is when the job started for the first time.
 	first time.Time
 	// started is when the current attempt started. It is reset when the attempt ends.
@@ -82,7 +89,7 @@ func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 			return nil
 		})
 	}
-	l.busyUntil = l.traceEnd
+	l.busyUntil, l.shortage = l.traceEnd, 2*r.SpotShortage // The shortages of two periods can adjoin.
 	for _, refusal := range r.Refusals {
 		l.busyUntil = timeline.Latest(l.busyUntil, traceStart.Add(refusal.Until))
 	}
@@ -99,7 +106,7 @@ func (r *Replay) newLedger(e *timeline.Events, submit func(*run)) *ledger {
 
 // isOver reports whether the run should end instead of advancing to its next event. next is zero if there are no more events.
 func (l *ledger) isOver(next time.Time) bool {
-	return next.IsZero() || next.Sub(l.busyUntil) > stuckAfter+l.patience
+	return next.IsZero() || next.Sub(l.busyUntil) > stuckAfter+l.patience+l.shortage
 }
 
 // pull records that a pod of a job was bound to a node. The first pod on each node makes the kubelet pull the image.
@@ -108,7 +115,7 @@ func (l *ledger) pull(r *run, node string, now time.Time) {
 		return
 	}
 	l.pulledAt[node] = cmp.Or(l.pulledAt[node], now.Add(l.pullTime))
-	r.pulledAt = timeline.Latest(r.pulledAt, l.pulledAt[node])
+	r.readyAt = timeline.Latest(r.readyAt, l.pulledAt[node])
 }
 
 // countAsBooting corrects the meter, which counts a job as running as soon as all its pods are bound.
@@ -117,10 +124,13 @@ func (l *ledger) countAsBooting(r *run, d time.Duration) {
 	l.usage.Booting += float64(r.GPUs) * d.Hours()
 }
 
-// start starts a job once its image is pulled, and calls finish when it ends, unless it has been stopped in the meantime.
+// start starts a job once its image and its checkpoint are there, and calls finish when it ends, unless it has been stopped in the meantime.
 func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() error) {
-	r.started, r.first = timeline.Latest(now, r.pulledAt), cmp.Or(r.first, now)
-	r.pulledAt = time.Time{}
+	r.started, r.first = timeline.Latest(now, r.readyAt), cmp.Or(r.first, now)
+	if !r.movedAt.IsZero() {
+		l.lostByMoves += float64(r.GPUs) * r.started.Sub(r.movedAt).Hours()
+	}
+	r.readyAt, r.movedAt = time.Time{}, time.Time{}
 	l.countAsBooting(r, r.started.Sub(now))
 	end, stops := r.started.Add(r.Duration-r.saved), r.evictions+r.interruptions
 	l.waiting -= r.GPUs
@@ -139,8 +149,25 @@ func (l *ledger) start(r *run, now time.Time, e *timeline.Events, finish func() 
 	})
 }
 
+// stopCause says why a job has lost a pod.
+type stopCause int
+
+const (
+	preempted stopCause = iota
+	moved
+	// interrupted leaves the job the notice of a Spot instance to save its work, and killed leaves it no time.
+	interrupted
+	killed
+)
+
+func (j Job) savesWhen(cause stopCause) bool {
+	return j.CheckpointTime > 0 && cause != killed && (cause != interrupted || j.CheckpointTime <= spotNotice)
+}
+
+func (j Job) hasCheckpoints() bool { return j.CheckpointTime > 0 || j.CheckpointInterval > 0 }
+
 // stop stops a job that has lost a pod. The job keeps its work up to its last checkpoint.
-func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
+func (l *ledger) stop(r *run, now time.Time, cause stopCause) {
 	if r.started.IsZero() {
 		return
 	}
@@ -148,8 +175,8 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	ran := max(0, now.Sub(r.started))
 	lost := ran
 	switch {
-	case r.CheckpointTime > 0 && (!interrupted || r.CheckpointTime <= spotNotice):
-		lost = 0
+	case r.savesWhen(cause):
+		lost, r.readyAt = 0, now.Add(r.CheckpointTime)
 	case r.CheckpointInterval > 0:
 		lost %= r.CheckpointInterval
 	}
@@ -159,7 +186,12 @@ func (l *ledger) stop(r *run, now time.Time, interrupted bool) {
 	l.usage.Evicted += float64(r.GPUs) * lost.Hours()
 	l.waiting += r.GPUs
 	l.waitingJobs++
-	if interrupted {
+	if cause == moved {
+		l.moves++
+		l.lostByMoves += float64(r.GPUs) * lost.Hours()
+		r.movedAt = now
+	}
+	if cause == interrupted || cause == killed {
 		r.interruptions++
 	} else {
 		r.evictions++

@@ -61,6 +61,8 @@ func (r *Replay) hourlyPrice(g *simulate.Group, config *v1alpha1.NodeGroup) floa
 
 func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
 
+func (p *pool) isSpot() bool { return p.CapacityType == v1alpha1.CapacityTypeSpot }
+
 func (p *pool) maxNodes() int { return min(int(*p.config.MaxNodes), p.Max) }
 
 // machine is a node, or an instance that is still booting.

@@ -47,6 +47,9 @@ type Replay struct {
 	Refusals []Refusal
 	// SpotLifetimes has the mean time until an instance is interrupted, for each node group that uses Spot instances.
 	SpotLifetimes map[string]time.Duration
+	// SpotShortage, if it is not zero, lets each of these groups lose all its instances together, and then stay empty for this long. It must
+	// be shorter than their lifetimes.
+	SpotShortage time.Duration
 
 	Baselines BaselineSettings
 	// Spot, if it is not empty, takes the choice between Spot and on-demand instances away from capmgr.
@@ -200,6 +203,11 @@ func (r *capmgrRun) booted(g *simulate.Group, i *simulate.Instance) {
 		if w.Node(i.Node) == nil {
 			return nil
 		}
+		for _, p := range w.PodsOn(i.Node) { // A job does not outlive its node, even if capmgr has not evicted it.
+			if owner := metav1.GetControllerOf(p); owner != nil && owner.Kind == "Job" && p.DeletionTimestamp == nil {
+				r.stop(r.byGang[gangOfJob(owner.Name, owner.UID)], w.Now, killed)
+			}
+		}
 		return w.DeleteNode(i.Node)
 	})
 }
@@ -272,8 +280,12 @@ func (r *capmgrRun) create(state *run) {
 	job.CreationTimestamp = metav1.NewTime(state.submitted)
 	r.created = append(r.created, state)
 	r.world.PutJob(job)
-	state.gang = snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: job.Name, UID: string(job.UID)}.GangID()
+	state.gang = gangOfJob(job.Name, job.UID)
 	r.byGang[state.gang], r.lastSubmission = state, r.world.Now
+}
+
+func gangOfJob(name string, uid types.UID) snapshot.GangID {
+	return snapshot.ObjectRef{Kind: "Job", Namespace: Namespace, Name: name, UID: string(uid)}.GangID()
 }
 
 // applied records which jobs a plan has started and stopped, and which start times it announces.
@@ -283,7 +295,7 @@ func (r *capmgrRun) applied(p *plan.Plan) {
 	for _, step := range p.Steps {
 		switch s := step.(type) {
 		case plan.Evict:
-			r.stop(r.byGang[s.Gang.GangID()], w.Now, s.Beneficiary.UID == "" && !s.Relocates)
+			r.stop(r.byGang[s.Gang.GangID()], w.Now, r.causeOf(s))
 		case plan.Bind:
 			job := r.byGang[s.Gang.GangID()]
 			nodes := r.nodesOf(s.Gang)
@@ -303,6 +315,22 @@ func (r *capmgrRun) applied(p *plan.Plan) {
 			r.announcer.tell(job, w.Now, s.ETA)
 		}
 	}
+}
+
+func (r *capmgrRun) causeOf(e plan.Evict) stopCause {
+	hasNotice := func(p *corev1.Pod) bool {
+		n := r.world.Node(p.Spec.NodeName)
+		return n != nil && slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint })
+	}
+	switch {
+	case slices.ContainsFunc(store.Owned[*corev1.Pod](r.world.Objects, types.UID(e.Gang.UID)), hasNotice):
+		return interrupted
+	case e.Relocates:
+		return moved
+	case e.Beneficiary.UID == "":
+		return interrupted
+	}
+	return preempted
 }
 
 // nodesOf returns the node of each bound pod of a Job that is not being deleted.

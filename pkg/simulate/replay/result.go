@@ -33,6 +33,10 @@ type Result struct {
 
 	// Interruptions counts how often jobs lost a node to the cloud.
 	Interruptions int `json:"interruptions"`
+	// Moves counts the evictions that only took a job to other nodes. GPUHoursLostByMoves is the work that they destroyed, plus the time
+	// until the jobs ran again.
+	Moves               int     `json:"moves"`
+	GPUHoursLostByMoves float64 `json:"gpuHoursLostByMoves"`
 	// MostEvictions is the highest number of evictions of one job.
 	MostEvictions int `json:"mostEvictions"`
 
@@ -92,6 +96,9 @@ func (l *ledger) result(name string) *Result {
 		Hours:         l.hours,
 		TraceDollars:  l.traceDollars,
 		TraceGPUHours: l.traceGPUHours,
+
+		Moves:               l.moves,
+		GPUHoursLostByMoves: l.lostByMoves,
 	}
 	var finished []*run
 	bySize, byQueue := make([][]*run, len(sizes)+1), map[string][]*run{}

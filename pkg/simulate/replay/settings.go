@@ -51,11 +51,10 @@ const capacityTypeLabel = "karpenter.sh/capacity-type"
 
 // capacityTypeOf returns the capacity type that a job selects, or "" if it accepts both.
 func (r SpotRule) capacityTypeOf(j Job) string {
-	hasCheckpoints := j.CheckpointTime > 0 || j.CheckpointInterval > 0
 	switch {
 	case r == "":
 		return ""
-	case r == AlwaysSpot, r == SpotWithCheckpoints && hasCheckpoints:
+	case r == AlwaysSpot, r == SpotWithCheckpoints && j.hasCheckpoints():
 		return v1alpha1.CapacityTypeSpot
 	}
 	return v1alpha1.CapacityTypeOnDemand

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"testing"
 	"time"
-
-	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 func minutesOf(s Seconds) float64 { return time.Duration(s).Minutes() }
@@ -41,10 +39,7 @@ func TestIdleTimesOfBaselines(t *testing.T) {
 func TestSpotRules(t *testing.T) {
 	for rule, hourly := range map[SpotRule]float64{AlwaysSpot: 1.5, SpotWithCheckpoints: 2, NeverSpot: 3} {
 		r := replayOf(t, "9", "job,submit_s,duration_s,gpus,checkpoint_interval_s\na,0,3600,2,600\nb,0,3600,1,")
-		spot := r.Config.NodeGroups[0]
-		spot.Name, spot.HourlyPrice = "g5-xlarge-spot", new(v1alpha1.Dollars(500_000))
-		r.Config.NodeGroups = append(r.Config.NodeGroups, spot)
-		r.SpotLifetimes = map[string]time.Duration{spot.Name: 365 * 24 * time.Hour}
+		withSpot(r, 365*day)
 		r.Spot, r.Baselines.Spot = rule, rule
 		for _, s := range compare(t, r) {
 			checkNear(t, fmt.Sprint(s.Name, ": ", rule), s.Dollars, 1.15*hourly)
