@@ -30,6 +30,8 @@ type experiment struct {
 	cache        cache
 	// spotLifetime is the mean time until a Spot instance is interrupted. It is zero if there are no Spot instances.
 	spotLifetime time.Duration
+	// measuresMoves is set if the experiment has the runs of moves.go.
+	measuresMoves bool
 	// workloads, if there are any, replace the traces.
 	workloads []workload
 }
@@ -62,6 +64,13 @@ var experiments = []experiment{
 		groups: bothKinds, spotLifetime: day, workloads: longGang, goals: series.likeOnDemand},
 	{name: "long-gang-7d", title: "Spot for a week, a long gang without checkpoints",
 		groups: bothKinds, spotLifetime: 7 * day, workloads: longGang, goals: series.likeOnDemand},
+
+	{name: "empty-pool", title: "A Spot pool that is empty for an hour a day, jobs that save on eviction", measuresMoves: true,
+		groups: bothKinds, spotLifetime: day, change: allOf(emptyPools, addCheckpoints), goals: series.returnsToSpot},
+	{name: "empty-pool-periodic", title: "A Spot pool that is empty for an hour a day, periodic checkpoints", measuresMoves: true,
+		groups: bothKinds, spotLifetime: day, change: allOf(emptyPools, checkpointsInOneOf(1)), goals: series.gentleMoves},
+	{name: "sold-out-sizes", title: "Three on-demand sizes that are often sold out, jobs that save on eviction", measuresMoves: true,
+		groups: sizesForSmallTeams, change: allOf(addRefusals, addCheckpoints), goals: series.movesPayOff},
 }
 
 // addImagePull lets the first job on each node wait five minutes for its image.
@@ -80,8 +89,10 @@ func threeSizes(w workload) []group {
 	if w.isSmall() { // It would use only the smallest size.
 		return nil
 	}
-	return []group{{name: "g5-xlarge", maxNodes: 150}, {name: "g5-12xlarge", maxNodes: 50}, {name: "g5-48xlarge", maxNodes: 100}}
+	return g5Sizes
 }
+
+var g5Sizes = []group{{name: "g5-xlarge", maxNodes: 150}, {name: "g5-12xlarge", maxNodes: 50}, {name: "g5-48xlarge", maxNodes: 100}}
 
 func scarceNodes(w workload) []group {
 	if w.scarceNodes == 0 {
@@ -112,7 +123,7 @@ func addCheckpoints(r *replay.Replay) {
 	}
 }
 
-// addRefusals lets each zone refuse 30 % of the time, for two hours at once.
+// addRefusals lets each node group refuse 30 % of the time, for two hours at once.
 func addRefusals(r *replay.Replay) {
 	const period = 2 * time.Hour
 	random := seeded()

@@ -70,6 +70,19 @@ func (s series) halfTheBill() []check {
 	return []check{s.worst("bill against never Spot", 0.55, (*measurement).spotBill)}
 }
 
+func (s series) returnsToSpot() []check {
+	return append(s.gentleMoves(), s.worst("bill against never Spot", 0.6, (*measurement).billWithMoves))
+}
+
+func (s series) movesPayOff() []check {
+	above := func(m *measurement) float64 { return 100 * (m.billWithMoves() - 1) }
+	return append(s.gentleMoves(), s.worst("bill above no replacements, in percent", 1, above))
+}
+
+func (s series) gentleMoves() []check {
+	return []check{s.worst("work lost by moves, in percent", 2, func(m *measurement) float64 { return 100 * m.moves.capmgr.movedShare() })}
+}
+
 func (s series) likeOnDemand() []check {
 	return []check{s.worst("bill against never Spot", 1.05, (*measurement).spotBill)}
 }

@@ -71,9 +71,13 @@ type measurement struct {
 
 	// Experiments with Spot instances have only these runs, of capmgr and of the reference.
 	spot, referenceSpot map[replay.SpotRule]spotRun
+	// Experiments that measure moves have these runs instead.
+	moves moveRuns
 }
 
-func (e experiment) tunesBaselines() bool { return !e.defaultsOnly && !e.scarce && !e.hasSpot() }
+func (e experiment) tunesBaselines() bool {
+	return !e.defaultsOnly && !e.scarce && !e.hasSpot() && !e.measuresMoves
+}
 
 // measure runs the workloads in each experiment, on all processors.
 func measure(ctx context.Context, selected []experiment, workloads []workload) (all []series, err error) {
@@ -101,6 +105,10 @@ func measure(ctx context.Context, selected []experiment, workloads []workload) (
 // start starts the runs of one workload. The measurement is complete when they have ended.
 func (e experiment) start(ctx context.Context, runs *errgroup.Group, w workload) *measurement {
 	m := &measurement{workload: w}
+	if e.measuresMoves {
+		runs.Go(func() error { return m.runMoves(ctx, e) })
+		return m
+	}
 	if e.hasSpot() {
 		runs.Go(func() error { return m.runSpot(ctx, e) })
 		return m

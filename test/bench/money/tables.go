@@ -17,7 +17,8 @@ const legend = `Bills and waste count until the last submission, and capmgr know
 brackets belong to the gang scheduler beside Cluster Autoscaler. The first two tables of an experiment compare defaults with defaults.
 "Ratio" compares capmgr's waste with the best baseline at the same mean wait, with its best idle time and number of placeholder pods.
 "Saving" is the same difference as a share of the whole bill. "Cost with delays" is the whole bill plus four times the on-demand price
-of the GPU time by which jobs are delayed, relative to capmgr with Spot for exactly the jobs with checkpoints.
+of the GPU time by which jobs are delayed, relative to capmgr with Spot for exactly the jobs with checkpoints. "Lost by moves" is the
+work since the last checkpoint plus the time until a moved job runs again, as a share of all work.
 `
 
 // column is one figure for each workload.
@@ -55,6 +56,10 @@ func printResults(out io.Writer, all []series) error {
 
 func (s series) print(out io.Writer) {
 	fmt.Fprintf(out, "\n## %s: %s (%s)\n", s.title, s.users(), s.name)
+	if s.measuresMoves {
+		s.printMoves(out)
+		return
+	}
 	if s.hasSpot() {
 		s.printSpot(out)
 		return
