@@ -35,6 +35,8 @@ type gang struct {
 	isFragile bool
 	// cannotSuspend is true for a RayJob that KubeRay refuses to suspend, because it has deletion rules.
 	cannotSuspend bool
+	// upgrades is the serving cluster of a RayService if this gang is its new cluster, and otherwise nil.
+	upgrades *gang
 
 	roles   []*role
 	domains []domain

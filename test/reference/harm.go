@@ -1,9 +1,6 @@
 package reference
 
-import (
-	"slices"
-	"strings"
-)
+import "slices"
 
 // checkSmallerLoss reports a violation if a whole gang is stopped, although its elastic pods or a victim that has to go before it would have
 // been enough. A move stops a gang too, but leaves nobody waiting, so its alternative must also find a place for the other victim.
@@ -72,7 +69,7 @@ func (d *decision) mayTakeInstead(v victim, e eviction) bool {
 // recovers at least as well.
 func (d *decision) losesLess(v, whole victim) bool {
 	activity := d.activityOf(whole.gang.name)
-	if activity.RayIsIdle || activity.GPUsAreUnused || whole.gang.keepsWork || v.mayCauseOutage() {
+	if activity.RayIsIdle || activity.GPUsAreUnused || whole.gang.keepsWork || d.mayCauseOutage(v) {
 		return false
 	}
 	small, large := sum(v.pods), sum(whole.pods)
@@ -81,9 +78,4 @@ func (d *decision) losesLess(v, whole victim) bool {
 	}
 	isOlder := slices.ContainsFunc(whole.pods, func(p *pod) bool { return d.ageOf(v.pods) > d.world.Now.Sub(p.boundAt()) })
 	return small.gpu < large.gpu && small.cpu <= large.cpu && !isOlder && (v.gang.comesBack() || !whole.gang.comesBack())
-}
-
-// mayCauseOutage reports whether a victim is a whole replica of a service. capmgr is free to choose which replica counts as the last one.
-func (v victim) mayCauseOutage() bool {
-	return v.stopsGang() && (strings.HasPrefix(v.gang.workload, "deployment/") || strings.HasPrefix(v.gang.workload, "leaderworkerset/"))
 }

@@ -31,7 +31,7 @@ const notice = 10 * time.Minute
 // idlePolicyOf returns the idle policy for a gang, with all fields set. Gangs that serve requests are exempt from the configured policies.
 func (c *cluster) idlePolicyOf(g *gang) v1alpha1.IdlePolicy {
 	var nearestFirst []*v1alpha1.IdlePolicy
-	if g.priority != v1alpha1.PriorityInference {
+	if g.priority != v1alpha1.PriorityInference && !g.isRayService() {
 		for _, q := range c.path(g.queue) {
 			annotated, _ := v1alpha1.ParseIdlePolicyAnnotation(q.Annotations[v1alpha1.IdlePolicyAnnotation])
 			nearestFirst = append(nearestFirst, c.world.Config.Queues[q.Name].IdlePolicy, annotated)

@@ -57,6 +57,8 @@ func (c *cluster) readGangs(manifests []*unstructured.Unstructured) error {
 			}
 		case *rayv1.RayJob:
 			c.readRayJob(o)
+		case *rayv1.RayService:
+			c.readRayService(o)
 		case *unstructured.Unstructured:
 			err = c.readManifest(o, manifests)
 		default:

@@ -44,6 +44,7 @@ func (c *cluster) setPriority(g *gang) {
 	if explicit := g.labels[v1alpha1.PreemptibilityLabel]; explicit != "" {
 		g.preemptible = explicit == "preemptible"
 	}
+	g.preemptible = g.preemptible || g.upgrades != nil // It may exceed the quota, which the serving cluster still uses.
 }
 
 // awaitsReadmission reports whether a running gang has not been granted its current settings. A gang that has started during a slip keeps

@@ -9,9 +9,12 @@ import (
 
 func isSpot(g *simulate.Group) bool { return g != nil && g.CapacityType == v1alpha1.CapacityTypeSpot }
 
-// mayPassOver reports whether a pod may have a reason to prefer the other capacity type to a node. The reference does not estimate the risk
-// of interruptions, so the rules about waste accept either choice. The rules about progress still require that the pod runs.
+// mayPassOver reports whether a pod may have a reason to prefer a current node or the other capacity type. The reference does not
+// estimate the risk of interruptions, so the rules about waste accept either choice. The rules about progress still require that the pod runs.
 func (c *cluster) mayPassOver(n *node, p *pod) bool {
+	if n.instance != nil && !n.instance.OutdatedAt.IsZero() && !c.world.Config.Scheduling.KeepOutdatedNodes {
+		return true
+	}
 	scaling := c.world.Config.Defaults.Scaling
 	if scaling != nil && scaling.SpotPolicy == v1alpha1.SpotCheapest {
 		return false

@@ -212,6 +212,11 @@ var events = map[string]struct {
 	"keep-ready": {2, "PREFIX N: from now on, fail whenever fewer than N such pods are ready", keepReady},
 	"expect-on":  {3, "POD-PREFIX NODE-PREFIX N: fail unless N such pods run on such nodes", expectOn},
 
+	"upgrade":     {1, "NAME: create the file of this Deployment or RayService again, unless the RayService has never served", upgrade},
+	"drift-all":   {1, "GROUP: drift for all its instances", driftAll},
+	"lose-newest": {1, "GROUP: lose for its newest node, if it has any", loseNewest},
+	"recover-all": {1, "GROUP: recover for all its nodes", recoverAll},
+
 	"restart":   {0, ": restart the manager", restart},
 	"configure": {1, "FILE: restart the manager with the configuration in another file of the scenario", configure},
 }

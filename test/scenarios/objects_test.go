@@ -541,6 +541,13 @@ func createObject(w *simulate.World, document []byte) error {
 		}
 		d.Namespace = orDefault(d.Namespace, namespace)
 		return w.Create(d)
+	case "RayService":
+		s := &rayv1.RayService{}
+		if err := read(s); err != nil {
+			return err
+		}
+		s.Namespace = orDefault(s.Namespace, namespace)
+		return w.Create(s)
 	case "PodGroup":
 		g := &schedulingv1beta1.PodGroup{}
 		if err := read(g); err != nil {

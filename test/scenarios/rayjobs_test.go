@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"cmp"
+
 	"math"
 	"slices"
 
@@ -16,6 +18,9 @@ func (s *scenario) rayClusterOf(object string) (ns, name string) {
 	kind, ns, name := parseObject(object)
 	if j := store.Get[*rayv1.RayJob](s.world.Objects, ns, name); j != nil && kind == "rayjob" {
 		return ns, j.Status.RayClusterName
+	}
+	if service := store.Get[*rayv1.RayService](s.world.Objects, ns, name); service != nil && kind == "rayservice" {
+		return ns, cmp.Or(service.Status.ActiveServiceStatus.RayClusterName, service.Status.PendingServiceStatus.RayClusterName)
 	}
 	return ns, name
 }

@@ -106,6 +106,19 @@ rayClusters: [{name: old, queue: a, workers: [{name: gpu, gpus: 1, replicas: 2, 
 	}
 }
 
+func TestReferenceSparesOnlyTheLastReplica(t *testing.T) {
+	for replicas, want := range map[int]string{1: "", 2: "a victim is stopped before one that loses less"} {
+		s := story(t, "", fmt.Sprintf(`
+nodes: [{name: node, cpu: 8, memory: 32Gi, gpus: %d}]
+queues: [{name: a}]
+pods: [{name: old, gpus: 2, queue: a}]
+deployments: [{name: web, queue: a, priority: train, replicas: %d, gpus: 1}]`, 2+replicas, replicas),
+			"pods: [{name: new, gpus: 1, queue: a, priority: build}]", "pass 1m\ncreate later\njudge")
+		showPlan(t, s, plan.WaitingForPreemption, plan.Evict{Gang: refTo("Pod", "old"), Pods: s.podRefs("old"), Beneficiary: refTo("Pod", "new")})
+		expectRule(t, s, want)
+	}
+}
+
 func TestReferenceComparesPrices(t *testing.T) {
 	for _, c := range []struct{ scaling, bought, want string }{
 		{"{}", "small", ""},

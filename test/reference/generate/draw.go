@@ -134,7 +134,16 @@ func (c *Cluster) addWorkload(d dice, kinds []kind) {
 
 // workloadsOf returns the names of the workloads of some kinds. If there are none, it adds one.
 func (c *Cluster) workloadsOf(d dice, kinds []kind) []string {
-	suits := func(w workload) bool { return slices.Contains(kinds, w.kind) }
+	return c.workloadsThat(d, func(w workload) bool { return slices.Contains(kinds, w.kind) }, kinds...)
+}
+
+// has reports whether a feature has been drawn for a part of the cluster.
+func (c *Cluster) has(target string, f Feature) bool {
+	return slices.ContainsFunc(c.uses, func(u use) bool { return u.name == f && u.target == target })
+}
+
+// workloadsThat returns the names of the suitable workloads. If there are none, it adds one of some kinds.
+func (c *Cluster) workloadsThat(d dice, suits func(workload) bool, kinds ...kind) []string {
 	if !slices.ContainsFunc(c.workloads, suits) && len(c.workloads) < maxWorkloads {
 		c.addWorkload(d, kinds)
 	}
@@ -161,9 +170,7 @@ func (c *Cluster) groupNames(d dice) []string {
 
 // groupsWithoutReservation returns the names of the node groups that have no reserved capacity. If there are none, it adds one.
 func (c *Cluster) groupsWithoutReservation(d dice) []string {
-	names := slices.DeleteFunc(c.groupNames(d), func(name string) bool {
-		return slices.ContainsFunc(c.uses, func(u use) bool { return u.name == "reserved-capacity" && u.target == name })
-	})
+	names := slices.DeleteFunc(c.groupNames(d), func(name string) bool { return c.has(name, "reserved-capacity") })
 	if len(names) == 0 && len(c.groups) < maxGroups {
 		c.addGroup(d)
 		return []string{c.groups[len(c.groups)-1].name}

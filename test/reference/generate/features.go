@@ -10,6 +10,7 @@ type Feature string
 var features = []feature{
 	// The owner of a gang, and its roles.
 	onWorkload("ray-job", rayJob, rayCluster),
+	onWorkload("ray-service", rayService).among((*Cluster).clustersWithoutJob),
 	onWorkload("unequal-roles", unequalRoles, kindsWithLeader...),
 	onWorkload("later-roles", laterRoles, mpiJob, jobSet, leaderWorkerSet),
 	onWorkload("multi-host-replicas", multiHostReplicas, rayCluster),
@@ -44,6 +45,7 @@ var features = []feature{
 	onWorkload("declared-runtime", declaredRuntime, allKinds...),
 	onWorkload("checkpoints", checkpoints, allKinds...),
 	onWorkload("other-scheduler", otherScheduler, rayCluster, job),
+	onWorkload("rollout", rollout).among((*Cluster).services),
 	onWorkload("early-end", earlyEnd, gangKinds...), // An evicted Pod would be gone before its end.
 	onWorkload("finished-job", finishedJob, rayCluster),
 	onCluster("punctual-ends", punctualEnds),
@@ -78,6 +80,8 @@ var features = []feature{
 	onGroup("cloud-refusal", cloudRefusal),
 	onGroup("slow-boot", slowBoot),
 	onNode("lost-node", lostNode),
+	onGroup("hung-node", hungNode),
+	onGroup("drift", drift),
 	onNode("refused-binds", refusedBinds),
 	onWorkload("lost-gpu-holders", lostGPUHolders, allKinds...),
 	onCluster("pods-one-by-one", podsOneByOne),

@@ -36,7 +36,8 @@ type gang struct {
 	ends           bool // An event ends the workload.
 	autoscaling    bool // Ray's autoscaler sets the replicas.
 
-	rayJob object // If a RayJob creates the RayCluster, this is the rest of the job's spec.
+	rayJob       object // If a RayJob creates the RayCluster, this is the rest of the job's spec.
+	isRayService bool   // A RayService creates the RayCluster.
 
 	lastEvent time.Duration
 }
@@ -91,6 +92,9 @@ func (g *gang) ownerKind() kind {
 	if g.rayJob != nil {
 		return "RayJob"
 	}
+	if g.isRayService {
+		return "RayService"
+	}
 	return g.kind
 }
 
@@ -127,6 +131,9 @@ func (g *gang) manifest() object {
 		apiVersion, spec = "ray.io/v1", g.rayClusterSpec()
 		if g.rayJob != nil {
 			g.rayJob["rayClusterSpec"], spec = spec, g.rayJob
+		}
+		if g.isRayService {
+			spec = object{"rayClusterConfig": spec}
 		}
 	case pyTorchJob:
 		apiVersion, spec = "kubeflow.org/v1", g.pyTorchJobSpec()

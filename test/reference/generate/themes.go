@@ -26,9 +26,15 @@ var (
 		"queue-hierarchy": 0.3, "budget-of-parent": 0.3, "scaling-limit": 0.5, "group-in-two-zones": 0.3, "single-zone": 0.3,
 	}}
 	backlog = theme{(*Cluster).drawBacklog, map[Feature]float64{"punctual-ends": 0.8, "reserve-after": 0.3}}
+	renewal = theme{(*Cluster).drawRenewal, map[Feature]float64{
+		"drift": 0.7, "cloud-refusal": 0.4, "ray-service": 0.6, "checkpoints": 0.5, "elastic-group": 0.3, "rollout": 0.2, "hung-node": 0.2,
+	}}
 )
 
 func drawTheme(d dice) theme {
+	if d.about("renewal").chance(0.08) {
+		return renewal
+	}
 	return oneOf(d, anything, anything, anything, anything, anything, anything,
 		contention, contention, scarceCPUsOrMemory, purchases, purchases, backlog)
 }
@@ -131,6 +137,20 @@ func (c *Cluster) drawPurchases(d dice) {
 	c.addRivals(d)
 	for range d.between(3, 4) {
 		c.addWorkload(d, allKinds)
+	}
+}
+
+// drawRenewal puts work that may be movable on bought nodes, and leaves room for the successors of these nodes.
+func (c *Cluster) drawRenewal(d dice) {
+	for k, instanceType := range []string{"g5.xlarge", oneOf(d, "g5.2xlarge", "g5.12xlarge")} {
+		c.addGroup(d)
+		c.groups[k].instanceType, c.groups[k].initialNodes, c.groups[k].maxNodes = instanceType, 0, 5-3*k
+	}
+	c.addOwnNode(d, 0)
+	c.addQueue(d)
+	for k := range d.between(1, 2) {
+		c.addWorkload(d, []kind{deployment, rayCluster, rayCluster, job})
+		c.workloads[k].arrival, c.workloads[k].workers, c.workloads[k].gpus = 0, 2, 1
 	}
 }
 
