@@ -45,6 +45,7 @@ type instance struct {
 
 	labels, annotations map[string]string // These belong to its NodeClaim.
 
+	image       image
 	id, request string
 	token       string
 	launched    time.Time
@@ -59,6 +60,8 @@ type instance struct {
 	lastUsedOrReady time.Time // lastUsedOrReady is lastUsed, or else when it became usable.
 	// wasProtected is true once a user has forbidden to remove its node. From then on it is an ordinary node.
 	wasProtected bool
+	// hasSuccessor is true once the manager has asked for nodes to replace it.
+	hasSuccessor bool
 }
 
 // launch is the result of a launch, by its token.
@@ -176,6 +179,7 @@ func (w *world) launchInstance(g *group, request, token string) *instance {
 	if r.IntN(4) == 0 && !w.faults.off {
 		i.listedFrom = i.launched.Add(second(1, 15))
 	}
+	i.install(w.image)
 	g.instances = append(g.instances, i)
 	return i
 }

@@ -39,6 +39,9 @@ func (w *world) unfinished(t *testing.T) string {
 	if len(p.Steps) > 0 {
 		return "the next plan has a step: " + fmt.Sprint(p.Steps[0])
 	}
+	if left := w.unfinishedRenewal(); left != "" {
+		return left
+	}
 	if left := w.unusedHolder(); left != "" {
 		return left + " holds a GPU that no pod shares"
 	}

@@ -10,6 +10,8 @@
 //
 // Both tests also run with the provider karpenter, and test/fakes/fakekarpenter between it and the simulated cloud.
 //
+// TestCrashDuringReplacement and TestBrokenImage replace the nodes under a service, as a third of the random histories do.
+//
 // TestWorkers checks the resizing of worker groups with random grants.
 //
 // A seed fixes the cluster and the random sources of events and faults. It does not fix the order of goroutines that

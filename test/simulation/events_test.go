@@ -22,7 +22,7 @@ import (
 type eventSource struct {
 	w *world
 	// These are the random sources for the lists of events.
-	base, more, latest, sharing, trouble, slips *rand.Rand
+	base, more, latest, sharing, trouble, slips, replacements *rand.Rand
 
 	repairs []func() // repairs undo the troubleEvents, oldest first.
 
@@ -30,6 +30,17 @@ type eventSource struct {
 	slipped    string
 	correction func()
 	correctAt  time.Time
+}
+
+// newEventSource also prepares the world for the events.
+func newEventSource(w *world, seed uint64) *eventSource {
+	h := &eventSource{
+		w: w, base: newRand(seed, 1), more: newRand(seed, 3), latest: newRand(seed, 4),
+		sharing: newRand(seed, 5), trouble: newRand(seed, 6), slips: newRand(seed, 7), replacements: newRand(seed, 8),
+	}
+	w.putOwnClass(ownPriority)
+	w.labelLate(time.Duration(1+h.trouble.IntN(45)) * time.Second)
+	return h
 }
 
 // eventKind is a kind of event. rate is how often it occurs in 1000 seconds.

@@ -63,6 +63,12 @@ func (d *faultSource) nextWrite() fault {
 	return noFault
 }
 
+func (d *faultSource) writesSoFar() int {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.writes
+}
+
 func (d *faultSource) isOff() bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -47,7 +47,7 @@ func (g *gang) minPods() (n int) {
 	return n
 }
 
-// gangs returns the gangs of RayClusters, then the pods without owner.
+// gangs returns the gangs of RayClusters, then one for each other pod.
 func (w *world) gangs() []*gang {
 	if w.gangsAt == w.changes && w.cachedGangs != nil {
 		return w.cachedGangs
@@ -82,7 +82,7 @@ func (w *world) gangs() []*gang {
 	}
 	for _, p := range w.pods.list() {
 		g := (*gang)(nil)
-		if ref := metav1.GetControllerOfNoCopy(p); ref != nil {
+		if ref := metav1.GetControllerOfNoCopy(p); ref != nil && ref.Kind == "RayCluster" {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
 			g = &gang{

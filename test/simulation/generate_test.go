@@ -20,6 +20,7 @@ import (
 func generateWorld(seed uint64) *world {
 	r, more := newRand(seed, 0), newRand(seed, 2)
 	w := emptyWorld(&faultSource{seed: seed, count: map[string]uint64{}})
+	w.isTroubled = true
 	var nodeGroups []string
 	for k := range 2 + r.IntN(2) {
 		g := &group{

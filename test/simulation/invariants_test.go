@@ -79,7 +79,7 @@ func (w *world) checkEvict(p *corev1.Pod) {
 			continue
 		}
 		w.checkGain(g, p)
-		if g.nonPreemptible && !g.suspended && g.isComplete() {
+		if g.nonPreemptible && !g.suspended && g.isComplete() && !w.isMove(g, p) {
 			w.violation("evicted %s of %s, which is not preemptible", p.Name, g.name)
 		}
 		if g.boundPods == 1 { // the last pod
@@ -120,6 +120,7 @@ func (w *world) checkTerminate(g *group, i *instance) {
 	}
 	switch {
 	case late:
+	case w.isOutdated(i) || i.hasSuccessor: // It goes as soon as it is empty.
 	case age >= 5*time.Minute && i.lastUsed.IsZero() && (i.node == "" || time.Since(i.joined) < watchLag):
 		// Its CapacityRequest was deleted.
 	case !i.lastUsedOrReady.IsZero() && quiet >= idleAfter:

@@ -38,8 +38,8 @@ type nodeClaims struct {
 func (w *world) useKarpenter() {
 	n := &nodeClaims{w: w, requests: map[string]cloud.LaunchRequest{}, instances: map[string]*instance{}, returned: map[string]bool{}}
 	n.karpenter = fakekarpenter.New(n, n.delay)
-	n.karpenter.Apply(fakekarpenter.NodePool("pool", "z-0", "z-1"))
 	w.nodeClaims = n
+	w.publishImage(flawless)
 	for k := range w.config.NodeGroups {
 		c := &w.config.NodeGroups[k]
 		g := w.groups[c.Name]
@@ -101,8 +101,33 @@ func (n *nodeClaims) Launch(c *fakekarpenter.Claim) (string, error) {
 	return "aws:///" + g.zone + "/" + i.id, nil
 }
 
-// Drain has nothing to wait for, because only NodeClaims with empty nodes or lost instances are deleted.
-func (*nodeClaims) Drain(string) bool { return true }
+// Drain evicts the pods of a working node, and waits for those that have do-not-disrupt.
+func (n *nodeClaims) Drain(providerID string) bool {
+	w, i := n.w, n.find(providerID)
+	if i == nil || i.node == "" || !i.terminates.IsZero() {
+		return true
+	}
+	if node := w.nodes.get("/" + i.node); node.DeletionTimestamp == nil {
+		w.nodes.edit(node, func(node *corev1.Node) {
+			node.DeletionTimestamp = new(now())
+			node.Spec.Taints = append(node.Spec.Taints, corev1.Taint{Key: "karpenter.sh/disrupted", Effect: corev1.TaintEffectNoSchedule})
+		})
+	}
+	pods := w.podsOn(i.node)
+	for _, p := range pods {
+		if p.Annotations[v1alpha1.DoNotDisruptAnnotation] != "true" {
+			w.deletePod(p)
+		}
+	}
+	return len(pods) == 0
+}
+
+// deleteAll deletes all NodeClaims, as an administrator might.
+func (n *nodeClaims) deleteAll() {
+	for _, c := range n.karpenter.Claims() {
+		n.w.logLocked("%s is deleted by hand: %v", c.GetName(), n.karpenter.Delete(context.Background(), c))
+	}
+}
 
 // Terminate deletes the node, which stays until its instance is gone.
 func (n *nodeClaims) Terminate(providerID string) {

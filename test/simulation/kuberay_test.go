@@ -44,12 +44,13 @@ func podSpec(cpu, memory string, gpus int64) corev1.PodSpec {
 	return s
 }
 
-// reconcile creates and deletes the pods of RayClusters, as KubeRay does.
+// reconcile creates and deletes the pods of ReplicaSets and RayClusters, as their controllers do.
 func (w *world) reconcile() {
 	if w.reconciledAt == w.changes {
 		return
 	}
 	w.reconciledAt = w.changes
+	w.reconcileReplicaSets()
 	for _, rc := range w.clusters.list() {
 		deleted, created := w.operator.Reconcile(rc, w.pods.list(), func() int { return int(w.serial) }) //nolint:gosec // small
 		for _, d := range deleted {

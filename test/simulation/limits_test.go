@@ -25,6 +25,10 @@ func isOpen(r *v1alpha1.CapacityRequest) bool {
 
 // checkRequest checks that the gang of a new CapacityRequest needs nodes and may run.
 func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
+	if r.Spec.Gang.ReplacesNode() {
+		w.checkSuccessor(r)
+		return
+	}
 	w.checkPurchaseLimits(r)
 	if r.Spec.Gang.KeepsWarm() {
 		return
@@ -127,7 +131,7 @@ func (w *world) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling, next
 	buysGPUs := a.gpus > 0
 	reserved := map[string]bool{} // reserved nodes, which are counted already
 	for _, r := range w.requests.list() {
-		if !isOpen(r) {
+		if !isOpen(r) || r.Spec.Gang.ReplacesNode() {
 			continue
 		}
 		for _, n := range r.Spec.Nodes {

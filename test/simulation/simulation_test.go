@@ -37,13 +37,25 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestSimulation plays a random history for each seed and provider.
+// TestSimulation plays a random history for each seed and provider, and one in which nodes are replaced.
 func TestSimulation(t *testing.T) {
 	makeCheckers(t)
 	for _, seed := range selectedSeeds(t) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { runSeed(t, seed, false) })
-		t.Run(fmt.Sprintf("karpenter-%d", seed), func(t *testing.T) { runSeed(t, seed, true) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { runSeed(t, seed, drawHistory) })
+		t.Run(fmt.Sprintf("karpenter-%d", seed), func(t *testing.T) { runSeed(t, seed, drawWithKarpenter) })
+		t.Run(fmt.Sprintf("replacements-%d", seed), func(t *testing.T) { runSeed(t, seed, drawReplacements) })
 	}
+}
+
+func drawHistory(seed uint64) *simulation {
+	h := newEventSource(generateWorld(seed), seed)
+	return &simulation{w: h.w, end: 20 * time.Minute, event: func(time.Duration) { h.next() }, stop: h.stop}
+}
+
+func drawWithKarpenter(seed uint64) *simulation {
+	s := drawHistory(seed)
+	s.w.useKarpenter()
+	return s
 }
 
 // selectedSeeds returns the seeds that the flags select, and skips the test if there are none.
@@ -59,21 +71,11 @@ func selectedSeeds(t *testing.T) (seeds []uint64) {
 }
 
 // runSeed runs the simulation of one seed, and reports violated invariants.
-func runSeed(t *testing.T, seed uint64, hasKarpenter bool) {
+func runSeed(t *testing.T, seed uint64, draw func(uint64) *simulation) {
 	t.Helper()
 	var s *simulation
 	withVirtualTime(t, int64(seed), func(t *testing.T) { //nolint:gosec // only a seed
-		w := generateWorld(seed)
-		h := &eventSource{
-			w: w, base: newRand(seed, 1), more: newRand(seed, 3), latest: newRand(seed, 4),
-			sharing: newRand(seed, 5), trouble: newRand(seed, 6), slips: newRand(seed, 7),
-		}
-		if hasKarpenter {
-			w.useKarpenter()
-		}
-		w.putOwnClass(ownPriority)
-		w.labelLate(time.Duration(1+h.trouble.IntN(45)) * time.Second)
-		s = &simulation{w: w, end: 20 * time.Minute, event: func(time.Duration) { h.next() }, stop: h.stop}
+		s = draw(seed)
 		s.run(t)
 	})
 	if len(s.w.violations) > 0 {
@@ -128,6 +130,8 @@ func (s *simulation) run(t *testing.T) {
 			w.startHolders()
 			w.collectGarbage()
 			w.reconcile()
+			w.probeReplicas()
+			w.checkServices()
 			w.checkDurations(w.uptime())
 			if at >= s.end && !w.faultsEnded {
 				w.logLocked("faults end")

@@ -171,7 +171,7 @@ func (w *world) checkGain(g *gang, p *corev1.Pod) {
 	const lag = 3 * time.Minute // from a watch event to the last attempt of an eviction
 	unheld := slices.ContainsFunc(strings.Split(p.Annotations[v1alpha1.GPUGroupsAnnotation], ","),
 		func(group string) bool { return w.deletedByHand[group] })
-	if !w.gains.worked[g.uid] || g.suspended || unheld || p.DeletionTimestamp != nil {
+	if !w.gains.worked[g.uid] || g.suspended || unheld || p.DeletionTimestamp != nil || w.isMove(g, p) {
 		return
 	}
 	if w.hasWaitedSince(time.Now().Add(-lag), g.uid) {

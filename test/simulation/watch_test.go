@@ -7,6 +7,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
@@ -63,12 +64,18 @@ type notifier struct {
 	nodes    map[string]*corev1.Node
 	pods     map[string]*corev1.Pod
 	budgets  map[string]*policyv1.PodDisruptionBudget
+
+	rayServices map[string]*rayv1.RayService
+	deployments map[string]*appsv1.Deployment
+	replicaSets map[string]*appsv1.ReplicaSet
 }
 
 func newView(m *state.Cache) *notifier {
 	return &notifier{m: m, queues: map[string]*queuev2.Queue{}, clusters: map[string]*rayv1.RayCluster{},
 		requests: map[string]*v1alpha1.CapacityRequest{},
 		nodes:    map[string]*corev1.Node{}, pods: map[string]*corev1.Pod{},
+		rayServices: map[string]*rayv1.RayService{},
+		deployments: map[string]*appsv1.Deployment{}, replicaSets: map[string]*appsv1.ReplicaSet{},
 		budgets: map[string]*policyv1.PodDisruptionBudget{}, classes: map[string]*schedulingv1.PriorityClass{}}
 }
 
@@ -79,6 +86,9 @@ func (v *notifier) update(w *world) {
 	}
 	notify(w.queues, v.queues, v.m.Queues(), !v.synced)
 	notify(w.classes, v.classes, v.m.PriorityClasses(), !v.synced)
+	notify(w.rayServices, v.rayServices, v.m.RayServices(), !v.synced)
+	notify(w.deployments, v.deployments, v.m.Owners(state.Deployment), !v.synced)
+	notify(w.replicaSets, v.replicaSets, v.m.Owners(state.ReplicaSet), !v.synced)
 	notify(w.clusters, v.clusters, v.m.RayClusters(), !v.synced)
 	notify(w.requests, v.requests, v.m.CapacityRequests(), !v.synced)
 	notify(w.nodes, v.nodes, v.m.Nodes(), !v.synced)

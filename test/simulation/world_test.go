@@ -9,6 +9,7 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	schedulingv1 "k8s.io/api/scheduling/v1"
@@ -50,6 +51,13 @@ type world struct {
 	nodeClaims     *nodeClaims // nil unless the node groups have the provider karpenter
 	tokens         map[string]*launch
 	clientTokens   map[string][]string // clientTokens has the tokens of each CapacityRequest, even deleted ones.
+
+	rayServices *store[*rayv1.RayService]
+	deployments *store[*appsv1.Deployment]
+	replicaSets *store[*appsv1.ReplicaSet]
+	services    []*service
+	image       image // New instances get this image.
+	isTroubled  bool  // Events may stop pods and nodes, and limits may leave no room for a replacement.
 
 	bindsForbidden map[string]bool // gangs for which an admission policy rejects binds, by name
 	deletedByHand  map[string]bool // groups of shared GPUs whose holder was deleted by hand
@@ -118,6 +126,8 @@ func emptyWorld(d *faultSource) *world {
 	w.pods, w.nodes, w.queues =
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
 	w.budgets = newStore[*policyv1.PodDisruptionBudget](w, "budget")
+	w.rayServices = newStore[*rayv1.RayService](w, "rayservice")
+	w.deployments, w.replicaSets = newStore[*appsv1.Deployment](w, "deployment"), newStore[*appsv1.ReplicaSet](w, "replicaset")
 	w.hanging = map[types.UID]bool{}
 	w.gains = gains{map[types.UID]bool{}, map[types.UID]time.Time{}}
 	w.classes = newStore[*schedulingv1.PriorityClass](w, "class")
@@ -191,7 +201,7 @@ func (w *world) collectGarbage() {
 			w.pods.drop(p)
 			continue
 		}
-		if ref := metav1.GetControllerOfNoCopy(p); ref != nil && w.clusters.get(p.Namespace+"/"+ref.Name) == nil {
+		if ref := metav1.GetControllerOfNoCopy(p); ref != nil && ref.Kind == "RayCluster" && w.clusters.get(p.Namespace+"/"+ref.Name) == nil {
 			w.deletePod(p)
 		}
 	}
@@ -210,6 +220,9 @@ func (w *world) owns(namespace string, ref metav1.OwnerReference) bool {
 	case "RayCluster":
 		rc := w.clusters.get(namespace + "/" + ref.Name)
 		return rc != nil && rc.UID == ref.UID
+	case "Node":
+		n := w.nodes.get("/" + ref.Name)
+		return n != nil && n.UID == ref.UID
 	case "Pod":
 		p := w.pods.get(namespace + "/" + ref.Name)
 		return p != nil && p.UID == ref.UID
