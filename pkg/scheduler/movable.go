@@ -19,6 +19,8 @@ const (
 	settlingTime = time.Minute
 	// modelLoadingTime replaces it if Ray Serve runs replicas, but does not say whether they serve.
 	modelLoadingTime = minConsolidationAge
+	// longestLoad is how long a replica that is not ready is taken to be loading its model.
+	longestLoad = 30 * time.Minute
 )
 
 // findParts finds what has to move off a node. A node that can stay is left only if it becomes empty, because it is paid for otherwise.
@@ -212,12 +214,27 @@ func (rn *renewer) obstacleToMove(v *preempt.Victim) plan.NodeObstacle {
 	switch {
 	case isMoving || isUpgrading:
 		return plan.AwaitsTurn
-	case slices.ContainsFunc(gangs, func(g *gang.Info) bool { return !rn.isSettled(g) }):
+	case slices.ContainsFunc(gangs, func(g *gang.Info) bool { return !rn.isSettled(g) && (g != v.Gang || !rn.isStranded(v)) }):
 		return plan.NotSettled
 	case rn.preemption.IsBlocked(v):
 		return plan.PodBudgetForbids
 	}
 	return ""
+}
+
+// isStranded reports whether a replica does not work on its outdated node, while the rest of its gang does. The node may have a broken image
+// that has since been repaired. Such a replica would otherwise stay for good, and keep the others from moving.
+func (rn *renewer) isStranded(v *preempt.Victim) bool {
+	g := v.Gang
+	isStuck := func(p *snapshot.Pod) bool {
+		n := rn.snapshot.Node(p.Node)
+		return !p.Ready && !p.IsIdleRayNode() && n != nil && isOutdated(n) && rn.hasPassed(p.Started.Add(longestLoad))
+	}
+	isUnsettled := func(p *snapshot.Pod) bool {
+		return p.Terminating || (p.Node != "" && !p.Ready && !p.IsIdleRayNode() && !slices.Contains(v.Pods, p))
+	}
+	return g.StaysUp && g.HasMinimum && !g.Finishing && rn.victims.OfGang[g.ID] == 0 &&
+		slices.ContainsFunc(v.Pods, isStuck) && !slices.ContainsFunc(g.Members, isUnsettled)
 }
 
 // isSettled reports whether a gang works, and none of its pods is coming or going.
