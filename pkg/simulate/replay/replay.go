@@ -261,6 +261,12 @@ func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 			}}},
 		},
 	}
+	if j.hasCheckpoints() { // Without this policy, a real Job would fail at its seventh evicted pod instead of resuming.
+		job.Spec.PodFailurePolicy = &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{
+			Action:          batchv1.PodFailurePolicyActionIgnore,
+			OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}},
+		}}}
+	}
 	if j.CheckpointInterval > 0 {
 		job.Annotations[v1alpha1.CheckpointIntervalAnnotation] = j.CheckpointInterval.String()
 	}

@@ -85,3 +85,13 @@ func TestPriceOfAMove(t *testing.T) {
 		checkNear(t, checkpoints+": lost GPU minutes", got.GPUHoursLostByMoves*60, 2*minutes)
 	}
 }
+
+// TestLargeGangReturnsToSpot: a gang loses its 16 nodes once a day, which are more pods than the default backoffLimit allows.
+func TestLargeGangReturnsToSpot(t *testing.T) {
+	r := withSpot(replayOf(t, "16", "job,submit_s,duration_s,gpus,checkpoint_s\na,0,360000,16,120"), day)
+	r.SpotShortage = time.Hour
+	got := compare(t, r)[0]
+	if share := got.Dollars / 1600; share > 0.6 {
+		t.Errorf("after %d moves, the gang has paid %.2f of the on-demand price, want at most 0.6", got.Moves, share)
+	}
+}
