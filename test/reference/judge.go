@@ -210,6 +210,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		d.checkSlip()
 	}
 	d.checkRestarts()
+	d.checkReplacements()
 	d.checkPurchases()
 	d.checkBinds()
 	d.checkReclaims()

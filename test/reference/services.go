@@ -47,8 +47,7 @@ func (d *decision) mayCauseOutage(v victim) bool {
 	}
 	// The oldest replica counts as the last one. Among equally old ones, capmgr is free to choose, but one of them is always dispensable.
 	return !slices.ContainsFunc(d.gangs, func(o *gang) bool {
-		keepsServing := len(o.missing()) == 0 && len(without(o.running(), d.leaving)) == len(o.running())
-		return o != g && o.workload == g.workload && keepsServing && !o.firstPodCreated().After(g.firstPodCreated())
+		return o != g && o.workload == g.workload && d.staysWhole(o) && !o.firstPodCreated().After(g.firstPodCreated())
 	})
 }
 

@@ -12,7 +12,7 @@ func isSpot(g *simulate.Group) bool { return g != nil && g.CapacityType == v1alp
 // mayPassOver reports whether a pod may have a reason to prefer a current node or the other capacity type. The reference does not
 // estimate the risk of interruptions, so the rules about waste accept either choice. The rules about progress still require that the pod runs.
 func (c *cluster) mayPassOver(n *node, p *pod) bool {
-	if n.instance != nil && !n.instance.OutdatedAt.IsZero() && !c.world.Config.Scheduling.KeepOutdatedNodes {
+	if n.isOutdated() && !c.world.Config.Scheduling.KeepOutdatedNodes {
 		return true
 	}
 	scaling := c.world.Config.Defaults.Scaling

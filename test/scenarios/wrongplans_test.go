@@ -119,6 +119,23 @@ deployments: [{name: web, queue: a, priority: train, replicas: %d, gpus: 1}]`, 2
 	}
 }
 
+func TestReferenceJudgesMoves(t *testing.T) {
+	const web = "deployments: [{name: web, queue: a, replicas: %d, gpus: 1}]"
+	for _, c := range []struct{ workload, pod, to, want string }{
+		{fmt.Sprintf(web, 2), "web-1-1", "small-01", ""},
+		{fmt.Sprintf(web, 2), "web-1-1", "small-09", "work is moved before its new node is usable"},
+		{fmt.Sprintf(web, 1), "web-1-1", "small-01", "a move takes down a service"},
+		{"pods: [{name: train, queue: a, gpus: 1}]", "train", "small-01", "work is moved that does not survive it"},
+	} {
+		s := story(t, twoSizes+"defaults: {scaling: {}}", cloudWithTwoSizes, c.workload,
+			"launch large 1\nready large 1\nrefuse small rejected\ncreate later\npass 1m\naccept small\nlaunch small 1\nready small 1\njudge")
+		places := make([]snapshot.Place, 1)
+		places[0].Node.Name = c.to
+		showPlan(t, s, plan.Running, plan.Evict{Gang: refTo("Pod", c.pod), Pods: s.podRefs(c.pod), Whole: true, Relocates: true, Destinations: places})
+		expectRule(t, s, c.want)
+	}
+}
+
 func TestReferenceComparesPrices(t *testing.T) {
 	for _, c := range []struct{ scaling, bought, want string }{
 		{"{}", "small", ""},
