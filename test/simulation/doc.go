@@ -10,7 +10,7 @@
 //
 // Both tests also run with the provider karpenter, and test/fakes/fakekarpenter between it and the simulated cloud.
 //
-// TestCrashDuringReplacement and TestBrokenImage replace the nodes under a service, as a third of the random histories do.
+// TestCrashDuringReplacement and TestBrokenImage replace the nodes under a service, as some of the random histories do.
 //
 // TestWorkers checks the resizing of worker groups with random grants.
 //

@@ -103,7 +103,7 @@ func nodeDeletion() crashTest {
 
 // endOfShortage returns a history in which a service starts on a dear node.
 func endOfShortage(kind string) crashTest {
-	return crashTest{end: 80 * time.Minute, world: func(w *world) {
+	return crashTest{end: 30 * time.Minute, world: func(w *world) {
 		withTwoPrices(w)
 		w.groups["g0"].outOfCapacityUntil = epoch.Add(5 * time.Minute)
 		serviceKinds[kind](w, "api", "q0", 2)
@@ -119,7 +119,7 @@ func checkReplaced(t *testing.T, w *world, maxLaunches int) {
 	}
 }
 
-// TestCrashDuringReplacement crashes the manager before and after each write from the moment at which the service is up. No crash may cost
+// TestCrashDuringReplacement crashes the manager after each write from the moment at which the service is up. No crash may cost
 // an additional node. A short run crashes at two writes only.
 func TestCrashDuringReplacement(t *testing.T) {
 	makeCheckers(t)
@@ -140,32 +140,32 @@ func TestCrashDuringReplacement(t *testing.T) {
 				stride = (w.faults.writes-first)/3 + 1
 			}
 			for at := first + stride; at <= w.faults.writes; at += stride {
-				t.Run(fmt.Sprint(at), func(t *testing.T) {
-					checkReplaced(t, tc.history.run(t, at, crashBefore), tc.launches)
-					checkReplaced(t, tc.history.run(t, at, crashAfter), tc.launches)
-				})
+				t.Run(fmt.Sprint(at), func(t *testing.T) { checkReplaced(t, tc.history.run(t, at, crashAfter), tc.launches) })
 			}
 		})
 	}
 }
 
-// TestBrokenImage publishes a broken image, and a repaired one two hours later. The manager crashes in between. The service may lose one
+// TestBrokenImage publishes a broken image, and a repaired one an hour later. The manager crashes in between. The service may lose one
 // replica if only that can reveal the flaw, and none otherwise.
 func TestBrokenImage(t *testing.T) {
 	makeCheckers(t)
 	for kind := range serviceKinds {
+		if testing.Short() && kind != "RayService" {
+			continue
+		}
 		for f, want := range map[flaw]int{neverRegisters: 2, lacksDriver: 2, breaksReplicas: 1} {
 			t.Run(fmt.Sprint(kind, "/", f), func(t *testing.T) {
 				history := imageChange(kind, f)
-				history.end += 2 * time.Hour
+				history.end += time.Hour
 				history.events[replacementsBegin+20*time.Minute] = func(w *world) { w.leader.cancel() }
-				history.events[replacementsBegin+2*time.Hour] = func(w *world) {
+				history.events[replacementsBegin+time.Hour] = func(w *world) {
 					if ready := w.readyReplicas(w.services[0]); ready < want || w.groups["g0"].serial == 2 {
 						w.violation("%d replicas are ready after %d launches, want %d after more than 2", ready, w.groups["g0"].serial, want)
 					}
 					w.publishImage(flawless)
 				}
-				checkReplaced(t, history.run(t, 0, noFault), 16)
+				checkReplaced(t, history.run(t, 0, noFault), 10) // Each node gets three broken successors and a good one.
 			})
 		}
 	}

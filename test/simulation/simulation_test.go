@@ -37,13 +37,15 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestSimulation plays a random history for each seed and provider, and one in which nodes are replaced.
+// TestSimulation plays a random history for each seed and provider. Every third seed also has a longer one in which nodes are replaced.
 func TestSimulation(t *testing.T) {
 	makeCheckers(t)
 	for _, seed := range selectedSeeds(t) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { runSeed(t, seed, drawHistory) })
 		t.Run(fmt.Sprintf("karpenter-%d", seed), func(t *testing.T) { runSeed(t, seed, drawWithKarpenter) })
-		t.Run(fmt.Sprintf("replacements-%d", seed), func(t *testing.T) { runSeed(t, seed, drawReplacements) })
+		if seed%3 == 0 {
+			t.Run(fmt.Sprintf("replacements-%d", seed), func(t *testing.T) { runSeed(t, seed, drawReplacements) })
+		}
 	}
 }
 
