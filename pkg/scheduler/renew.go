@@ -79,6 +79,7 @@ func (rn *renewer) renew() {
 			rn.active = append(rn.active, r)
 		} else {
 			rn.journal.Rollback(before)
+			rn.keepSuccessors(r, obstacle)
 		}
 		if obstacle != notCheaper {
 			rn.plan.OldNodes = append(rn.plan.OldNodes, plan.OldNode{Name: r.node.Name, Saving: r.saving, Obstacle: obstacle})
@@ -92,6 +93,17 @@ func (rn *renewer) renew() {
 		for _, e := range r.moves {
 			rn.move(e)
 		}
+	}
+}
+
+// keepSuccessors keeps the nodes that a renewal already has while it pauses, so that they are not bought twice. A crash can cause such a
+// pause, between two requests or just before an eviction.
+func (rn *renewer) keepSuccessors(r *renewal, obstacle plan.NodeObstacle) {
+	if !r.hasBegun || (obstacle != plan.AwaitsTurn && obstacle != plan.NoSuccessor) {
+		return
+	}
+	for _, n := range rn.successorsOf(rn.snapshot.Renewals[r.node.Name]) {
+		rn.awaitedNodes = append(rn.awaitedNodes, n.Name, n.InstanceID)
 	}
 }
 
