@@ -101,11 +101,18 @@ func (w *world) isMove(g *gang, p *corev1.Pod) bool {
 	return true
 }
 
+// hasSoleReplica reports whether a node runs the only replica of a service. It then stays, and nothing is gained by moving its other pods.
+func (w *world) hasSoleReplica(node string) bool {
+	return slices.ContainsFunc(w.services, func(s *service) bool {
+		return s.replicas == 1 && slices.ContainsFunc(w.replicasOf(s.name), func(p *corev1.Pod) bool { return p.Spec.NodeName == node })
+	})
+}
+
 // unfinishedRenewal describes a replica that is not ready or could have a current node. It returns "" if there is none.
 func (w *world) unfinishedRenewal() string {
 	for _, s := range w.services {
 		for _, p := range w.replicasOf(s.name) {
-			if !w.isTroubled && s.wasUp && s.replicas > 1 && (!isReady(p) || w.isDue(p.Spec.NodeName)) {
+			if !w.isTroubled && s.wasUp && (!isReady(p) || w.isDue(p.Spec.NodeName)) && !w.hasSoleReplica(p.Spec.NodeName) {
 				return p.Name + " is not ready on a current node"
 			}
 		}

@@ -20,9 +20,14 @@ func (w *world) checkBind(p *corev1.Pod) {
 	if n == nil {
 		return // deleted during the call
 	}
-	// Two schedulers that bind at the same time do not see each other's pods.
+	// Two schedulers that bind at the same time do not see each other's pods. The node then stays overcommitted, because no kubelet
+	// rejects one of them here.
+	isOverfull := invariants.CheckNode(n, w.podsOn(n.Name)) != nil
 	pods := slices.DeleteFunc(w.podsOn(n.Name), func(o *corev1.Pod) bool {
-		return foreign(o) && time.Since(o.CreationTimestamp.Time) < watchLag
+		if isOverfull && foreign(o) && time.Since(o.CreationTimestamp.Time) < watchLag {
+			w.racers = append(w.racers, o.UID)
+		}
+		return slices.Contains(w.racers, o.UID)
 	})
 	if err := invariants.CheckNode(n, pods); err != nil {
 		w.violation("%v", err)

@@ -149,7 +149,7 @@ func (w *world) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling, next
 		g, n := w.groupOf(p.Spec.NodeName)
 		// A pod of kube-scheduler counts for a queue only through its RayCluster, which may have been deleted.
 		isOrphan := p.Spec.SchedulerName == corev1.DefaultSchedulerName && w.hasLostOwner(p)
-		if g != nil && !terminated(p) && !isOrphan && w.isBelow(queueOf(p), queue) && !reserved[n.Name] {
+		if g != nil && !terminated(p) && !isOrphan && !w.isReplacedBy(p, next) && w.isBelow(queueOf(p), queue) && !reserved[n.Name] {
 			a.gpus += gpusOf(p) / 1000
 			a.cost += g.price * share(p, n)
 		}

@@ -111,6 +111,7 @@ type world struct {
 	reconciledAt, occupiedAt uint64
 
 	boundByOthers []types.UID // These RayClusters have had a pod that kube-scheduler bound.
+	racers        []types.UID // Another scheduler has bound these pods to a place that capmgr took at the same time.
 }
 
 func emptyWorld(d *faultSource) *world {
