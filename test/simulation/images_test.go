@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 	"github.com/capmgr/capmgr/test/fakes/fakekarpenter"
 )
 
@@ -86,7 +87,9 @@ func (w *world) mayBeReplaced(node string) bool {
 
 // isMove reports whether a pod may be stopped to replace its node. It checks that the pod has somewhere to go.
 func (w *world) isMove(g *gang, p *corev1.Pod) bool {
-	survives := w.isReplica(p) || g.boundPods > g.minPods()
+	// A RayCluster with the class inference is a service too.
+	keepsServing := p.Labels[v1alpha1.PriorityClassLabel] == v1alpha1.PriorityClassInference && g.bound[p.Labels[ray.GroupLabel]] > 1
+	survives := w.isReplica(p) || keepsServing || g.boundPods > g.minPods()
 	if !survives || !w.mayBeReplaced(p.Spec.NodeName) {
 		return false
 	}
