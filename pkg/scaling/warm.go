@@ -45,7 +45,7 @@ type Warm struct {
 func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kept map[string]bool, steps []plan.Step) {
 	w.kept, w.counted, w.milliGPUs = map[string]bool{}, map[string]bool{}, map[string]int64{}
 	w.KeptFor = map[string]string{}
-	for _, o := range w.Offers {
+	for _, o := range w.offersForMinimums() {
 		count := w.take(nil, o, o.Group.Min-w.Limits.Nodes(o.Group.Name))
 		w.purchase(snapshot.ObjectRef{
 			APIVersion: nodeGroupVersion,
@@ -68,6 +68,19 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 		w.keepQueue(q, pathOf(q.Name))
 	}
 	return w.kept, w.steps
+}
+
+// offersForMinimums returns the offers of the node groups that have a minimum size, with the cheapest zones of each group first.
+func (w *Warm) offersForMinimums() (offers []Offer) {
+	for _, o := range w.Offers {
+		if o.Group.Min > 0 {
+			offers = append(offers, o)
+		}
+	}
+	slices.SortStableFunc(offers, func(a, b Offer) int {
+		return cmp.Or(cmp.Compare(a.Group.Name, b.Group.Name), cmp.Compare(a.Group.Price, b.Group.Price))
+	})
+	return offers
 }
 
 // keepQueue maintains the minGPUs of one queue. The GPUs that the queue already uses count first. It then keeps the cheapest nodes with
