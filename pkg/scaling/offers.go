@@ -199,10 +199,11 @@ func isBooting(s *snapshot.Snapshot, i snapshot.Instance) bool {
 	if n == nil || n.Usable || n.Draining || n.Cordoned || DriverFailed(n, s.Now) {
 		return false
 	}
-	// A node has failed, and is not new capacity, if it has work or has stopped being Ready. While its request is open, it may still be
-	// restarting as part of its set-up.
+	// A node has failed, and is not new capacity, if it has work, has stopped being Ready or has faulty GPUs. While its request is open,
+	// it may still be restarting as part of its set-up.
 	hasWork := slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.Gang != "" })
-	return !hasWork && (n.NotReadySince.IsZero() || isRequested(s, i.ID))
+	hasFailed := !n.NotReadySince.IsZero() || snapshot.EKSGPUFault(n.Object) != ""
+	return !hasWork && (!hasFailed || isRequested(s, i.ID))
 }
 
 // overdueBefore returns the launch time before which the provision timeout of a group's instances has passed.

@@ -33,14 +33,11 @@ func (d *decision) isForAutoscaler(p *snapshot.Pod) bool {
 // faultyNodeFor returns a node that keeps the autoscaler from adding one for some pods, or nil if there is none. Such pods do not count on
 // the autoscaler. They are still shown to it, because it would otherwise expect the next gang on that node, and so never add one for anybody.
 func (d *decision) faultyNodeFor(pods []*snapshot.Pod) *snapshot.Node {
-	if !d.snapshot.Autoscaler.Exists() {
-		return nil
-	}
 	for k, p := range pods {
 		if k > 0 && p.Group == pods[k-1].Group {
 			continue
 		}
-		if n := d.nodes.FaultyNodeFor(p); n != nil && d.isForAutoscaler(p) {
+		if n := d.nodes.FaultyNodeFor(p); n != nil && (d.isForAutoscaler(p) || d.snapshot.IsOfAutoscaledGroup(n)) {
 			return n
 		}
 	}

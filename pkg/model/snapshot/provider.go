@@ -30,3 +30,9 @@ type ProviderLimit struct {
 // ListingDelay is how long a provider may take to list an instance that it has launched. After that, the instance
 // counts as lost. The describe calls of EC2 are eventually consistent, usually within seconds.
 func (s *Snapshot) ListingDelay() time.Duration { return max(2*time.Minute, 2*s.CloudPollInterval) }
+
+// IsOfAutoscaledGroup reports whether a node is in a group whose provider adds nodes only for pods that fit none of the existing ones.
+func (s *Snapshot) IsOfAutoscaledGroup(n *Node) bool {
+	g := s.NodeGroup(n.Group)
+	return g != nil && g.NeedsPods
+}

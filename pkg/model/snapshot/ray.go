@@ -65,6 +65,8 @@ type RayWorkload struct {
 	SuspendedFor Suspension
 	// SuspensionUndoneBy names the GitOps tool that has undone a suspension which still applies. The pods are kept pending instead.
 	SuspensionUndoneBy string
+	// UndoesSuspensions names the GitOps tool that has undone any suspension, including one for a preemption.
+	UndoesSuspensions string
 }
 
 // IdleTermination is what Ray's autoscaler does with a RayCluster when it is idle.

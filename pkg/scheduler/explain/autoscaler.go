@@ -2,6 +2,7 @@ package explain
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -54,4 +55,17 @@ func ToResume(r *facts.Result) message.Text {
 		return message.Plain("the cluster's autoscaler adds nodes only for pods that exist")
 	}
 	return capacityAvailable
+}
+
+// addFaultyNode names a node that keeps the autoscaler of a node group from adding the nodes that capmgr asks for.
+func (x *Explainer) addFaultyNode(r *facts.Result, s *plan.Status) {
+	needsNodes := r.Reason == plan.WaitingForNodes || r.Unavailable != nil
+	if !needsNodes || r.Autoscaler != nil || r.Item == nil || len(r.Item.Pods) == 0 {
+		return
+	}
+	if n := x.Nodes.FaultyNodeFor(r.Item.Pods[0]); n != nil && x.Snapshot.IsOfAutoscaledGroup(n) {
+		s.Message = s.Message.Then("The autoscaler sees room for it on %s, which capmgr does not use, because %s",
+			message.Node(n.Name), n.UnusableReason)
+		s.Advice = message.Format("Ask an administrator to cordon or replace %s, so that the autoscaler adds another", message.Node(n.Name))
+	}
 }

@@ -113,6 +113,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		x.addNodeGroups(g, r, &s)
 		x.addUnusableGPUs(r, &s)
 	}
+	x.addFaultyNode(r, &s)
 	s.ETAIsRetry = r.AwaitsRetry() && s.ETA.Equal(r.ETA)
 	if (r.Protected != nil && !r.Holds) || place <= maxPlaces {
 		s.Message = t.withOthers
@@ -129,6 +130,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
 		s.Message = s.Message.Then("It was preempted for %s%s", s.PreemptedFor, groundOfStop(g))
+		if tool := g.Ray.UndoesSuspensions; tool != "" {
+			s.Message = s.Message.Then("Its pods stay pending, because %s undoes suspensions", tool)
+		}
 	}
 	return s
 }

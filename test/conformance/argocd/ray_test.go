@@ -156,6 +156,9 @@ func (e *env) testPreemptedService(t *testing.T) {
 		e.awaitSynced(t, name)
 		e.AwaitPods(t, pods, 0, pendingPods)
 		e.Await(t, "capmgr explain -n research rayservice/served", "WaitingForQuota")
+		if pendingPods > 0 {
+			e.Await(t, "capmgr explain -n research rayservice/served", `Argo\s+CD\s+undoes`)
+		}
 		e.Run(t, "kubectl -n research delete raycluster urgent")
 		e.AwaitPods(t, pods, 2, 0)
 	}
