@@ -643,6 +643,7 @@ func TestFprint(t *testing.T) {
          To run Ray meanwhile, outside all quotas and budgets, turn off any automatic sync of the chart, and run:
            kubectl delete validatingadmissionpolicybinding capmgr-gpu-pods --ignore-not-found
            kubectl delete pods -A -l ray.io/is-ray-node=yes --field-selector spec.schedulerName=capmgr,spec.nodeName=
+         If a pod template names a scheduler, also remove its schedulerName and delete its pending pods.
          To go back, sync the chart, or run: helm upgrade --install capmgr deploy/chart --namespace capmgr-system --reset-then-reuse-values --wait
 warning  Auto Scaling groups: autoscalinggroup/ray-g5-xlarge-us-east-1a: has Capacity Rebalancing: it launches instances that no gang needs
          aws autoscaling update-auto-scaling-group --auto-scaling-group-name ray-g5-xlarge-us-east-1a --no-capacity-rebalance

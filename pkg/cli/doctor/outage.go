@@ -12,5 +12,6 @@ func (d *Doctor) wayOutOfOutage() string {
 To run Ray meanwhile, outside all quotas and budgets, turn off any automatic sync of the chart, and run:
   kubectl delete validatingadmissionpolicybinding capmgr-gpu-pods --ignore-not-found
   kubectl delete pods -A -l ray.io/is-ray-node=yes --field-selector spec.schedulerName=%s,spec.nodeName=
+If a pod template names a scheduler, also remove its schedulerName and delete its pending pods.
 To go back, sync the chart, or run: %s`, d.Config.SchedulerNames[0], d.upgrade())
 }
