@@ -254,6 +254,10 @@ func (o *testLaunch) report(step string, err error) {
 		return
 	}
 	o.failed = true
+	if karpenter.IsRememberedRefusal(err) {
+		err = errors.New("the cause is unknown, because Karpenter only repeats a recent refusal of EC2; " +
+			"see capmgr status, or try again in three minutes")
+	}
 	fmt.Fprintf(o.out, "failed  %6s  %s: %v\n", took, step, err)
 	if errors.Is(err, cloud.ErrInsufficientCapacity) {
 		fmt.Fprintf(o.out, "%16s%s\n", "", "The manager would try other zones and instance types. Choose one with --zone or --node-group.")

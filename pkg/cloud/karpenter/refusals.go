@@ -76,6 +76,9 @@ func (l launch) capacityEvent(ctx context.Context) (message string) {
 // rememberedRefusal is what Karpenter's AWS provider says if it has not asked EC2.
 const rememberedRefusal = "all requested instance types were unavailable"
 
+// IsRememberedRefusal reports whether Karpenter has refused a launch without asking EC2. It then calls any earlier failure a shortage.
+func IsRememberedRefusal(err error) bool { return strings.Contains(err.Error(), rememberedRefusal) }
+
 // knownErrors lists, in lower case, the EC2 error codes and the reasons that Karpenter's AWS provider reports.
 var knownErrors = []struct {
 	text   string
