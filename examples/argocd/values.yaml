@@ -1,4 +1,4 @@
-# Validate this file with `capmgr check` before you commit a change.
+# Before you commit a change, validate the configuration with `capmgr check`, and the other values with `helm template`.
 image: {repository: registry.example.com/capmgr}
 
 # Argo CD renders the chart without seeing the cluster, so always set these two values.

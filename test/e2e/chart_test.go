@@ -50,6 +50,13 @@ func TestChartConfiguration(t *testing.T) {
 	if out, err := render("--namespace=ray"); err != nil || strings.Contains(out, "capmgr-system") {
 		t.Errorf("in another namespace, the chart fails or names capmgr-system: %v", err)
 	}
+	if c := configOf(`--set-json=configOverrides={"webhook": null}`); c.Webhook != nil {
+		t.Error("null does not turn off the webhook")
+	}
+	record, err := render("--show-only=templates/defaultqueue-job.yaml", "--set=observeOnly=true,defaultQueueJob=true")
+	if err != nil || !strings.Contains(record, "kind: ConfigMap") || strings.Contains(record, "kind: Job") {
+		t.Errorf("an observer must keep only the record of the default queue: %v\n%s", err, record)
+	}
 	for provider, want := range map[string]bool{"aws": false, "karpenter": true} {
 		out, err := render("--show-only=templates/rbac-karpenter.yaml",
 			"--set=configOverrides.nodeGroups[0].name=gpu,configOverrides.nodeGroups[0].provider="+provider)

@@ -38,14 +38,6 @@ spec:
       tolerations: {{- toYaml . | nindent 6 }}
       {{- end }}
 ---
-# The Job records here that it has run, so that a later one does not bring back a Queue that was deleted on purpose.
-apiVersion: v1
-kind: ConfigMap
-metadata:
-  name: capmgr-default-queue
-  namespace: {{ .Release.Namespace }}
-  labels: {{- include "capmgr.labels" . | nindent 4 }}
----
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -103,4 +95,14 @@ subjects:
 - kind: ServiceAccount
   name: capmgr-default-queue
   namespace: {{ .Release.Namespace }}
+{{- end }}
+{{- if and .Values.defaultQueue .Values.defaultQueueJob }}
+---
+# The Job records here that it has run, so that a later one does not bring back a Queue that was deleted on purpose.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: capmgr-default-queue
+  namespace: {{ .Release.Namespace }}
+  labels: {{- include "capmgr.labels" . | nindent 4 }}
 {{- end }}
