@@ -19,16 +19,26 @@ import (
 // with capmgr installed in the middle of it. After each event, both days must have the same numbers of running pods. A third story
 // continues the second one, and lets capmgr buy the GPU nodes.
 //
-// Karpenter is a fake unless the test is run by make test-karpenter.
+// Karpenter is a fake unless the test is run by make test-karpenter. The events in which nodes are drained need the real one.
 func TestClusterInUse(t *testing.T) {
 	t.Parallel()
+	var without, with []int
+	t.Cleanup(func() {
+		if len(without) > 0 && len(with) > 0 && slices.Min(with) < without[0] {
+			t.Errorf("while its nodes were renewed, the service fell to %v replicas with capmgr, and to %v without it", with, without)
+		}
+	})
 	t.Run("without capmgr", func(t *testing.T) {
 		t.Parallel()
-		newUsedCluster(t, false).play(t, ordinaryDay)
+		c := newUsedCluster(t, false)
+		c.play(t, ordinaryDay)
+		without = c.fewestReplicas
 	})
 	t.Run("with capmgr", func(t *testing.T) {
 		t.Parallel()
-		newUsedCluster(t, true).play(t, slices.Concat(ordinaryDay, dayWithBudget))
+		c := newUsedCluster(t, true)
+		c.play(t, slices.Concat(ordinaryDay, dayWithBudget))
+		with = c.fewestReplicas
 	})
 }
 
@@ -45,6 +55,8 @@ var ordinaryDay = []storyEvent{
 	{"clusters grow", (*usedCluster).growClusters},
 	{"workloads of both schedulers arrive", (*usedCluster).submitTogether},
 	{"services grow", (*usedCluster).growServices},
+	{"nodes are upgraded and a shortage ends", (*usedCluster).renewNodesOfKarpenter},
+	{"protected nodes are deleted", (*usedCluster).deleteProtectedNodes},
 	{"the webhook is down", (*usedCluster).submitDuringOutage},
 	{"capmgr is uninstalled", (*usedCluster).uninstallWhilePodsWait},
 }
@@ -54,6 +66,7 @@ var dayWithBudget = []storyEvent{
 	{"a RayJob needs both kinds of nodes", (*usedCluster).submitWithinBudget},
 	{"an older cluster gets its first worker", func(c *usedCluster, t *testing.T) { c.resize(t, "rank", 1) }},
 	{"the webhook is down and the rules are enforced", (*usedCluster).submitDuringOutageWithRules},
+	{"purchased nodes are upgraded and a shortage ends", (*usedCluster).renewNodesOfCapmgr},
 }
 
 // play plays events until one of them fails.
@@ -130,8 +143,7 @@ func (c *usedCluster) submitDuringOutage(t *testing.T) {
 // uninstallWhilePodsWait leaves pods waiting for a NodePool that is created only when capmgr is gone.
 func (c *usedCluster) uninstallWhilePodsWait(t *testing.T) {
 	worker := cpuWorker()
-	worker.Spec.NodeSelector = map[string]string{karpenterPoolLabel: "late"}
-	worker.Spec.Tolerations = []corev1.Toleration{{Key: "late", Operator: corev1.TolerationOpExists}}
+	selectPool(&worker, "late")
 	c.submit(t, storyCluster("backfill", worker, 1))
 	eventually(t, time.Minute, "the pods of backfill", func(context.Context) (bool, string, error) {
 		pods := c.history.podsOf("backfill")
@@ -148,6 +160,9 @@ const budgetQueue = "research"
 // installWithBudget gives a queue enough money for three GPU nodes.
 func (c *usedCluster) installWithBudget(t *testing.T) {
 	c.shell(t, "capmgr eks init >config.yaml")
+	if hasRealKarpenter() {
+		c.configureModelPool(t)
+	}
 	c.installCapmgr(t, " --set-file config=config.yaml --set policies.enforce=true")
 	c.shell(t, "capmgr create queue "+budgetQueue+" --gpus 8 --max-hourly-cost 3.5 --max-monthly-cost 1000")
 }

@@ -36,13 +36,15 @@ type usedCluster struct {
 	home      string // home is the directory in which the administrator runs commands.
 	history   *clusterHistory
 	want      map[string]podCount
+	// fewestReplicas has the lowest number of replicas of the service for each renewal of its nodes.
+	fewestReplicas []int
 }
 
 func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	t.Helper()
 	defer takeProcessor()()
 	_, share := outputDirs(t)
-	isReal, crds := os.Getenv("CAPMGR_KARPENTER") != "", []string{"../fakes/fakekarpenter/crds.yaml"}
+	isReal, crds := hasRealKarpenter(), []string{"../fakes/fakekarpenter/crds.yaml"}
 	if isReal {
 		crds = []string{filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")}
 	}
@@ -56,6 +58,7 @@ func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	c.addNodePool(t, "cpu", "m5.xlarge", "")
 	c.addNodePool(t, "gpu", "g5.xlarge", "{key: nvidia.com/gpu, effect: NoSchedule}")
 	if isReal {
+		c.setModelPool(t, "first", dearType)
 		(&autoscalerEnv{testEnv: s}).startKarpenter(t, "testdata/inuse")
 		return c
 	}
@@ -158,14 +161,16 @@ func (c *usedCluster) removeNodes(t *testing.T, selects func(node string) bool) 
 	}
 }
 
-// shell runs a command of the administrator.
-func (c *usedCluster) shell(t *testing.T, command string) {
+// shell runs a command of the administrator, and returns its output.
+func (c *usedCluster) shell(t *testing.T, command string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "bash", "-ec", command)
 	cmd.Dir, cmd.Env = c.home, append(c.AdminEnvironment(), "HOME="+c.home, helmGC)
-	if out, err := cmd.CombinedOutput(); err != nil {
+	out, err := cmd.CombinedOutput()
+	if err != nil {
 		t.Fatalf("%s: %v\n%s", command, err, out)
 	}
+	return string(out)
 }
 
 // installCapmgr runs the README's command, with any further flags.

@@ -33,12 +33,16 @@ type clusterHistory struct {
 	occupancies [][]*corev1.Pod
 	allocatable map[string]corev1.ResourceList
 	claims      map[string]claimRecord // Deleted NodeClaims are kept.
+	replicas    *replicaHistory        // It is nil unless a service is being followed.
 }
 
 type claimRecord struct {
-	pool, buyer, node string
-	isGone            bool
+	nodeKind
+	pool, node        string
+	isDeleted, isGone bool
 }
+
+type nodeKind struct{ buyer, instanceType, image string }
 
 func watchCluster(t *testing.T, s *testEnv) *clusterHistory {
 	t.Helper()
@@ -75,7 +79,8 @@ func (h *clusterHistory) record(object any, isGone bool) {
 	case *corev1.Node:
 		h.allocatable[o.Name] = o.Status.Allocatable
 	case *unstructured.Unstructured:
-		claim := claimRecord{pool: o.GetLabels()[karpenterPoolLabel], buyer: "Karpenter", isGone: isGone}
+		claim := claimRecord{pool: o.GetLabels()[karpenterPoolLabel], isDeleted: isGone || o.GetDeletionTimestamp() != nil, isGone: isGone}
+		claim.nodeKind = nodeKind{"Karpenter", o.GetLabels()[corev1.LabelInstanceTypeStable], o.GetLabels()[imageLabel]}
 		claim.node, _, _ = unstructured.NestedString(o.Object, "status", "nodeName")
 		if o.GetLabels()[v1alpha1.LaunchedLabel] != "" {
 			claim.buyer = "capmgr"
@@ -85,6 +90,7 @@ func (h *clusterHistory) record(object any, isGone bool) {
 }
 
 func (h *clusterHistory) recordPod(p *corev1.Pod, hasEnded bool) {
+	h.recordReplica(p, hasEnded)
 	if hasEnded {
 		delete(h.pods, p.UID)
 		if p.Namespace == "default" && p.Spec.NodeName != "" && !h.lost[p.UID] {
@@ -130,6 +136,15 @@ func (h *clusterHistory) allClaims() map[string]claimRecord {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return maps.Clone(h.claims)
+}
+
+func (h *clusterHistory) claimOf(node string) claimRecord {
+	for _, claim := range h.allClaims() {
+		if claim.node == node {
+			return claim
+		}
+	}
+	return claimRecord{}
 }
 
 // checkNoHarm checks that no pod was stopped, and that no node ever had more pods than fit. A kubelet would reject such pods, but KWOK

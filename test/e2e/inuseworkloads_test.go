@@ -101,6 +101,18 @@ func (c *usedCluster) submit(t *testing.T, workloads ...client.Object) {
 	}
 }
 
+// finish deletes workloads.
+func (c *usedCluster) finish(t *testing.T, workloads ...client.Object) {
+	t.Helper()
+	for _, workload := range workloads {
+		for _, p := range c.history.podsOf(workload.GetName()) {
+			c.history.expectLoss(&p)
+		}
+		delete(c.want, workload.GetName())
+		c.remove(t, workload)
+	}
+}
+
 // resize sets the number of workers. Like Ray's autoscaler, it never asks for more than maxReplicas, which capmgr may have lowered.
 func (c *usedCluster) resize(t *testing.T, workload string, workers int32) {
 	t.Helper()
