@@ -191,9 +191,15 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		return err
 	}
 	d := newDecision(c, p)
-	if d.checkScalingLimits(); j.Only == BeyondScalingLimit {
-		return nil
+	d.checkScalingLimits()
+	if j.Only != BeyondScalingLimit {
+		j.checkDecision(d)
 	}
+	return nil
+}
+
+// checkDecision applies every rule other than the scaling limits, and records what later decisions are judged by.
+func (j *Judge) checkDecision(d *decision) {
 	for _, e := range d.evictions {
 		d.checkNecessary(e)
 		d.checkEnough(e)
@@ -219,7 +225,6 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 	d.history.noteMinimums(d.gangs)
 	d.noteStarts()
 	d.noteChains()
-	return nil
 }
 
 // hasJustRefused returns a function that reports whether a node group has recently refused a launch in any zone.

@@ -37,9 +37,13 @@ func (f *finder) checkGang(w waiter) {
 		f.waitForAdvice(w)
 		return
 	}
-	if !waits(w.status) {
-		return
+	if waits(w.status) {
+		f.checkWait(w)
 	}
+}
+
+// checkWait reports why a gang is not scheduled, unless the wait is expected.
+func (f *finder) checkWait(w waiter) {
 	if w.status.Obstacle.FailedAutoscaler != "" {
 		f.wait("autoscaler", w, f.failedAutoscaler)
 		return
