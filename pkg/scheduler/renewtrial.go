@@ -178,7 +178,12 @@ func followersAmong(parts []*preempt.Victim) func(*gang.Info, []*snapshot.Pod, *
 
 // awaitSuccessors returns why no nodes can be bought, and asks for another decision when that may have changed.
 func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.NodeObstacle {
-	switch reason := rn.finder.awaitCloud(why).Reason; {
+	reason := rn.finder.awaitCloud(why).Reason
+	// A node is not needlessly expensive if the cheaper node group already has as many nodes as its administrator wants.
+	isGroupFull := why.Limit != nil && (why.Limit.Kind == scaling.MaxNodesOfGroup || why.Limit.Kind == scaling.MaxNodesOfQueue)
+	switch {
+	case r.saving > 0 && isGroupFull:
+		return notCheaper
 	case why.Limit != nil:
 		return plan.LimitForbids
 	case r.saving > 0 && reason == plan.NoMatchingNodeGroup:
