@@ -85,9 +85,9 @@ func (f *finder) findNodeProblems() {
 		f.checkGPUs(n, g)
 		f.checkDrain(n, g)
 		f.checkKeptNode(n, g)
-		f.checkOldNode(n)
 		f.checkBlockedDrain(n)
 	}
+	f.findOldNodes()
 	for reason, set := range unusable {
 		waiting := f.waitingFor(set.nodes)
 		for _, w := range waiting {

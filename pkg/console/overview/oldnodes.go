@@ -13,11 +13,58 @@ import (
 
 // This file finds the nodes that are due to be replaced, and says what keeps them.
 
-// checkOldNode reports a node that should be replaced, and says what keeps it.
-func (f *finder) checkOldNode(n *snapshot.Node) {
+// findOldNodes reports the nodes that should be replaced. Those that stay for the same reason share a problem, so that an upgrade of many
+// nodes does not crowd out other problems.
+func (f *finder) findOldNodes() {
+	const maxNodesPerProblem = 10
+	type likeness struct {
+		state, action string
+		class         Class
+		runsWork      bool
+	}
+	alike := map[likeness][]*oldNode{}
+	for _, n := range f.Snapshot.Nodes {
+		if old := f.describeOldNode(n); old != nil {
+			key := likeness{old.state.String(), old.Action.String(), old.Class, n.RunsWork()}
+			alike[key] = append(alike[key], old)
+		}
+	}
+	for _, all := range alike {
+		for nodes := range slices.Chunk(all, maxNodesPerProblem) {
+			f.addOldNodes(nodes[0], nodes[1:])
+		}
+	}
+}
+
+func (f *finder) addOldNodes(first *oldNode, others []*oldNode) {
+	p, pods, subject := first.finding, slices.Clone(first.node.Pods), "It is"
+	p.Cause = message.Format("%s %s", message.Node(first.node.Name).Capitalized(), first.state)
+	var names []message.Text
+	for _, o := range others {
+		names, pods, subject = append(names, message.NodeName(o.node.Name)), append(pods, o.node.Pods...), "They are"
+	}
+	if p.Effect = message.Format("%s kept warm", subject); first.node.RunsWork() {
+		p.Effect = message.Format("%s held by %s", subject, f.workloadsOf(pods))
+	}
+	if len(others) > 0 {
+		list := message.ForOperators(message.List(names...)).Or(message.Plain("other nodes"))
+		p.Effect = message.Sentences(message.Format("The same is true of %s", list), p.Effect)
+	}
+	f.add(p.ID, p)
+}
+
+// oldNode is the problem of one node. state completes a sentence that begins with the node.
+type oldNode struct {
+	finding
+	node  *snapshot.Node
+	state message.Text
+}
+
+// describeOldNode says why a node should be replaced, and what keeps it. It returns nil for other nodes.
+func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 	k, isKnown := slices.BinarySearchFunc(f.Plan.OldNodes, n.Name, func(o plan.OldNode, name string) int { return cmp.Compare(o.Name, name) })
 	if !isKnown && (n.OutdatedSince.IsZero() || n.Interruption != "" || !n.RunsWork()) {
-		return
+		return nil
 	}
 	var old plan.OldNode
 	p := finding{Class: ResolvesItself, Since: n.OutdatedSince, Action: message.Plain("capmgr terminates it when it is empty")}
@@ -25,21 +72,16 @@ func (f *finder) checkOldNode(n *snapshot.Node) {
 		old, p.Action = f.Plan.OldNodes[k], message.Plain("capmgr is replacing it")
 	}
 	if old.Obstacle != "" {
-		p.Action = message.Plain("It stays for now, because " + string(old.Obstacle))
+		p.Action = message.Plain("The node stays for now, because " + string(old.Obstacle))
 	}
-	id, node := "outdated/", message.Node(n.Name).Capitalized()
+	id, state := "outdated/", message.Plain("is outdated")
 	switch {
 	case old.Saving > 0:
-		id, p.Cause = "expensive/", message.Format("%s costs about %s/h more than necessary", node, old.Saving)
+		id, state = "expensive/", message.Format("costs about %s/h more than necessary", old.Saving)
 	case n.AwaitsSuccessor:
-		p.Cause = message.Format("%s is being deleted, and counts against the disruption budget of its NodePool meanwhile", node)
+		state = message.Plain("is being deleted, and counts against the disruption budget of its NodePool meanwhile")
 	case n.OutdatedSince.IsZero():
-		p.Cause = message.Format("%s is about to be drained", node)
-	default:
-		p.Cause = message.Format("%s is outdated", node)
-	}
-	if p.Effect = message.Plain("It is kept warm"); n.RunsWork() {
-		p.Effect = message.Format("It is held by %s", f.workloadsOf(n.Pods))
+		state = message.Plain("is about to be drained")
 	}
 	neverEnds := func(p *snapshot.Pod) bool {
 		g := f.Snapshot.Gang(p.Gang)
@@ -48,7 +90,8 @@ func (f *finder) checkOldNode(n *snapshot.Node) {
 	if (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds)) {
 		p.Class, p.Help = Wastes, message.Plain(cmp.Or(remedies[old.Obstacle], "Roll out or restart the workloads that do not end by themselves"))
 	}
-	f.add(id+n.Name, p)
+	p.ID = id + n.Name
+	return &oldNode{p, n, state}
 }
 
 // remedies has the advice for the obstacles against which a restart does not help, or is not needed.
