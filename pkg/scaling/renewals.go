@@ -12,7 +12,7 @@ import (
 )
 
 // This file buys the successors of nodes. Their requests belong to the old node, and count against the limits of the cluster but not
-// against those of a queue.
+// against a queue's limits.
 
 const (
 	// maxPriceShare is the most that other nodes may cost, as a share of the present price, to be worth a move. Spot prices change by a few

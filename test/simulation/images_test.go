@@ -62,7 +62,7 @@ func (w *world) isOutdated(i *instance) bool {
 	return w.nodeClaims != nil && i.annotations[poolHash] != fmt.Sprint("v", w.image.version)
 }
 
-// checkSuccessor checks the reason for a replacement. The limits of a queue do not apply, and checkLaunch checks those of the cluster.
+// checkSuccessor checks the reason for a replacement. The limits of a queue do not apply, and checkLaunch checks the cluster's limits.
 func (w *world) checkSuccessor(r *v1alpha1.CapacityRequest) {
 	i := w.instanceOf(r.Spec.Gang.Name)
 	if i == nil {
