@@ -100,6 +100,9 @@ func (w *world) checkOverLimit() {
 // checkPurchaseLimits checks a purchase against the limits of its queue and the ancestors. Limits apply when nodes are
 // bought: pods may use idle nodes beyond them.
 func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
+	if w.replacesLostPods(next) {
+		return
+	}
 	for _, q := range w.queueAndAncestors(next.Spec.Queue) {
 		if q != next.Spec.Queue && time.Since(w.parentChanged) < watchLag {
 			continue // the manager may not know yet which queues are below it
@@ -108,6 +111,19 @@ func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
 			w.checkQueuePurchaseLimits(q, s, next)
 		}
 	}
+}
+
+// replacesLostPods reports whether a gang buys no more GPUs than it has lost with nodes. The limits of its queue do not apply then.
+func (w *world) replacesLostPods(next *v1alpha1.CapacityRequest) bool {
+	g := w.gangOf(next.Spec.Gang.UID)
+	if g == nil || w.lostGPUs[g.name] == 0 {
+		return false
+	}
+	bought, _ := w.pendingCapacity(g)
+	for _, n := range next.Spec.Nodes {
+		bought += int64(n.Count) * w.groups[n.NodeGroup].shape.GPUs * 1000
+	}
+	return bought <= w.lostGPUs[g.name]
 }
 
 // purchases are the nodes bought for a queue.

@@ -62,18 +62,18 @@ func (w *world) hasLostOwner(p *corev1.Pod) bool {
 }
 
 // leastGPUsAfterPurchase returns the thousandths of GPUs that a gang must be allowed to use if nodes are bought for it. That is its minimum,
-// unless it has a pod from kube-scheduler and is working without that minimum. It may then grow by one worker.
+// unless it is a service or has a pod from kube-scheduler, and is working without that minimum. It may then grow by one worker.
 func (w *world) leastGPUsAfterPurchase(g *gang) int64 {
 	var used, worker int64
-	isAdopted := false
+	worksInPart := false
 	for _, p := range w.pods.list() {
 		isRunning := p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p)
 		if isRunning && gangNameOf(p) == g.name {
 			used, worker = used+gpusOf(p), max(worker, gpusOf(p))
-			isAdopted = isAdopted || p.Spec.SchedulerName == corev1.DefaultSchedulerName
+			worksInPart = worksInPart || p.Spec.SchedulerName == corev1.DefaultSchedulerName || p.Labels["priorityClassName"] == "inference"
 		}
 	}
-	if !isAdopted || used == 0 {
+	if !worksInPart || used == 0 {
 		return g.gpus
 	}
 	return min(g.gpus, used+worker)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // repeatedPurchase is a purchase for a gang that seems to have enough reserved nodes. It may only replace those of them that the same plan
@@ -21,12 +22,12 @@ type repeatedPurchase struct {
 	text    string
 }
 
-// sharedNodes has the node group of each node on which a plan puts pods of other gangs than the buyer. The name of a node that has not been
-// launched begins with its request and a slash.
+// sharedNodes has the node group of each node on which a plan puts pods of other gangs than the buyer. The name of a node that is only
+// promised begins with its request and a slash.
 type sharedNodes map[string]*group
 
 // reservedNodes returns the names of the nodes that open CapacityRequests reserve for a gang. For an elastic gang, it adds the names of
-// the requests, which stand for nodes that have not been launched. Other gangs may be promised what its minimum leaves of these.
+// the requests, which stand for all of their nodes. Other gangs may be promised what its minimum leaves of these.
 func (w *world) reservedNodes(of *gang) (nodes []string) {
 	for _, r := range w.requests.list() {
 		if of.desired > of.gpus && isOpen(r) && r.Spec.Gang.UID == of.uid {
@@ -67,13 +68,26 @@ func (w *world) promisedToOthers(p *plan.Plan, create plan.CreateCapacityRequest
 	nodes := sharedNodes{}
 	for _, promise := range p.Promises {
 		for _, at := range promise.Places {
-			request, _, isRequested := strings.Cut(at.Node.Name, "/")
+			name := w.nameInRequest(at.Node)
+			request, _, isRequested := strings.Cut(name, "/")
 			if isRequested && request != create.Request && promise.Gang != create.Gang.GangID() {
-				nodes[at.Node.Name] = w.groups[at.Node.Group]
+				nodes[name] = w.groups[at.Node.Group]
 			}
 		}
 	}
 	return nodes
+}
+
+// nameInRequest names a launched node as a plan names the others of its request.
+func (w *world) nameInRequest(n snapshot.NodeRef) string {
+	if g := w.groups[n.Group]; g != nil {
+		for _, i := range g.instances {
+			if r := w.requests.get(i.request); r != nil && i.id == n.Instance {
+				return r.Name + "/" + i.id
+			}
+		}
+	}
+	return n.Name
 }
 
 // checkRepeatedPurchases reports the repeated purchases that their plan does not justify, or whose plan was not seen in time.

@@ -89,6 +89,7 @@ type world struct {
 	overLimit    []limitViolation
 	repeated     []repeatedPurchase
 	sharedNodes  map[string]sharedNodes // by request
+	lostGPUs     map[string]int64       // These are the thousandths that each gang has lost with nodes, and not yet got back.
 	lastEviction map[string]time.Time   // when pods of a queue were last evicted
 	gaveWay      map[string]time.Time   // This has when a plan last let an instance give way to waiting work.
 	evictions    map[types.UID]int      // by gang
@@ -123,6 +124,7 @@ func emptyWorld(d *faultSource) *world {
 		unusedFor:   map[string]time.Duration{},
 		drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
 		lastEviction: map[string]time.Time{}, gaveWay: map[string]time.Time{}, sharedNodes: map[string]sharedNodes{},
+		lostGPUs:  map[string]int64{},
 		evictions: map[types.UID]int{}, calls: map[string]repeats{}, ledger: ledger.MemoryStore{}, bill: []float64{0}}
 	w.pods, w.nodes, w.queues =
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
@@ -197,6 +199,9 @@ const podGrace = 10 * time.Second
 func (w *world) collectGarbage() {
 	for _, p := range w.pods.list() {
 		deleted := p.Spec.NodeName != "" && w.nodes.get("/"+p.Spec.NodeName) == nil
+		if deleted {
+			w.lostGPUs[gangNameOf(p)] += gpusOf(p)
+		}
 		if deleted || p.DeletionTimestamp != nil &&
 			time.Since(p.DeletionTimestamp.Time) > podGrace && !w.hanging[p.UID] {
 			w.pods.drop(p)
