@@ -20,9 +20,8 @@ import (
 // eventSource generates random events: changes by users and administrators, pods of other schedulers, and failures of
 // nodes and of the cloud provider.
 type eventSource struct {
-	w *world
-	// These are the random sources for the lists of events.
-	base, more, latest, sharing, trouble, slips, replacements *rand.Rand
+	w    *world
+	rand *rand.Rand
 
 	repairs []func() // repairs undo the troubleEvents, oldest first.
 
@@ -34,12 +33,9 @@ type eventSource struct {
 
 // newEventSource also prepares the world for the events.
 func newEventSource(w *world, seed uint64) *eventSource {
-	h := &eventSource{
-		w: w, base: newRand(seed, 1), more: newRand(seed, 3), latest: newRand(seed, 4),
-		sharing: newRand(seed, 5), trouble: newRand(seed, 6), slips: newRand(seed, 7), replacements: newRand(seed, 8),
-	}
+	h := &eventSource{w: w, rand: newRand(seed, 1)}
 	w.putOwnClass(ownPriority)
-	w.labelLate(time.Duration(1+h.trouble.IntN(45)) * time.Second)
+	w.labelLate(time.Duration(1+h.rand.IntN(45)) * time.Second)
 	return h
 }
 
@@ -49,15 +45,13 @@ type eventKind struct {
 	do   func(h *eventSource)
 }
 
-// Each list has its own random source, so that adding a kind of event to one list does not change when the events in
-// another list occur.
-var baseEvents, moreEvents, latestEvents, sharingEvents = []eventKind{
+var everydayEvents = []eventKind{
 	{12, (*eventSource).createCluster},
 	{6, (*eventSource).deleteCluster},
 	{5, (*eventSource).outOfCapacity},
 	{2, (*eventSource).loseInstance},
 	{2, (*eventSource).launchByHand},
-}, []eventKind{
+
 	{3, (*eventSource).resize},
 	{2, (*eventSource).suspend},
 	{4, (*eventSource).resume},
@@ -76,14 +70,14 @@ var baseEvents, moreEvents, latestEvents, sharingEvents = []eventKind{
 	{1, (*eventSource).forbidBinds},
 	{5, (*eventSource).allowBinds},
 	{1, (*eventSource).throttle},
-}, []eventKind{
+
 	{2, (*eventSource).pauseManager},
 	{2, (*eventSource).throttleAPI},
 	{2, (*eventSource).throttleCloud},
 	{2, (*eventSource).gatePods},
 	{4, (*eventSource).stopGating},
 	{8, (*eventSource).removeGates},
-}, []eventKind{
+
 	{8, (*eventSource).createSharingPod},
 	{3, (*eventSource).createSharingCluster},
 	{5, (*eventSource).endSharingPod},
@@ -92,16 +86,14 @@ var baseEvents, moreEvents, latestEvents, sharingEvents = []eventKind{
 
 // next runs the events of one second.
 func (h *eventSource) next() {
-	runRandom(h, h.base, baseEvents)
-	runRandom(h, h.more, moreEvents)
-	runRandom(h, h.latest, latestEvents)
-	runRandom(h, h.trouble, troubleEvents)
+	h.draw(everydayEvents)
+	h.draw(troubleEvents)
 	h.nextSlip()
-	runRandom(h, h.sharing, sharingEvents)
 }
 
-func runRandom(h *eventSource, r *rand.Rand, of []eventKind) {
-	p := r.Float64() * 1000
+// draw runs at most one event of a list.
+func (h *eventSource) draw(of []eventKind) {
+	p := h.rand.Float64() * 1000
 	for _, e := range of {
 		p -= e.rate
 		if p < 0 {
@@ -146,7 +138,7 @@ func pickOne[T any](r *rand.Rand, of []T) (x T, ok bool) {
 }
 
 func (h *eventSource) group() *group {
-	return h.w.groups[sorted(h.w.groups)[h.base.IntN(len(h.w.groups))]]
+	return h.w.groups[sorted(h.w.groups)[h.rand.IntN(len(h.w.groups))]]
 }
 
 // randomLeafQueue returns the name of a leaf queue.
@@ -155,7 +147,7 @@ func randomLeafQueue(r *rand.Rand, w *world) string {
 }
 
 func (h *eventSource) createCluster() {
-	w, r := h.w, h.base
+	w, r := h.w, h.rand
 	if len(w.clusters.list()) >= 8 {
 		return
 	}
@@ -172,7 +164,7 @@ func (h *eventSource) createCluster() {
 	if class := h.priorityClass(); class != "" {
 		rc.Labels[v1alpha1.PriorityClassLabel] = class
 	}
-	if gpus > 0 && h.trouble.IntN(2) == 0 {
+	if gpus > 0 && h.rand.IntN(2) == 0 {
 		rc.Spec.WorkerGroupSpecs[0].Template.Spec.NodeSelector = map[string]string{productLabel: "A10G"}
 	}
 	w.clusters.put(rc)
@@ -182,7 +174,7 @@ func (h *eventSource) createCluster() {
 
 // priorityClass returns a random priority class, or "".
 func (h *eventSource) priorityClass() string {
-	switch h.more.IntN(10) {
+	switch h.rand.IntN(10) {
 	case 0, 1:
 		return v1alpha1.PriorityClassBuildPreemptible
 	case 2:
@@ -196,7 +188,7 @@ func (h *eventSource) priorityClass() string {
 }
 
 func (h *eventSource) deleteCluster() {
-	if rc, ok := pickOne(h.base, h.w.clusters.list()); ok {
+	if rc, ok := pickOne(h.rand, h.w.clusters.list()); ok {
 		h.w.clusters.drop(rc)
 		h.w.logLocked("deleted %s", rc.Name)
 	}
@@ -204,13 +196,13 @@ func (h *eventSource) deleteCluster() {
 
 func (h *eventSource) outOfCapacity() {
 	g := h.group()
-	g.outOfCapacityUntil, g.available = time.Now().Add(time.Duration(1+h.base.IntN(5))*time.Minute), h.base.IntN(3)
+	g.outOfCapacityUntil, g.available = time.Now().Add(time.Duration(1+h.rand.IntN(5))*time.Minute), h.rand.IntN(3)
 	h.w.logLocked("%s has no capacity, except for %d instances", g.name, g.available)
 }
 
 func (h *eventSource) loseInstance() {
 	g := h.group()
-	if i, ok := pickOne(h.base, g.instances); ok && i.terminates.IsZero() {
+	if i, ok := pickOne(h.rand, g.instances); ok && i.terminates.IsZero() {
 		i.terminates, g.lastLost = time.Now().Add(time.Second), time.Now()
 		if h.w.nodeClaims != nil && i.node == "" {
 			g.phantoms = append(g.phantoms, i)
@@ -226,15 +218,15 @@ func (h *eventSource) launchByHand() {
 }
 
 func (h *eventSource) throttle() {
-	g := h.w.groups[sorted(h.w.groups)[h.more.IntN(len(h.w.groups))]]
-	g.throttledUntil = time.Now().Add(time.Duration(1+h.more.IntN(4)) * time.Minute)
+	g := h.w.groups[sorted(h.w.groups)[h.rand.IntN(len(h.w.groups))]]
+	g.throttledUntil = time.Now().Add(time.Duration(1+h.rand.IntN(4)) * time.Minute)
 	h.w.logLocked("launches of %s are throttled", g.name)
 }
 
 func (h *eventSource) resize() {
-	if rc, ok := pickOne(h.more, h.w.clusters.list()); ok {
+	if rc, ok := pickOne(h.rand, h.w.clusters.list()); ok {
 		g := rc.Spec.WorkerGroupSpecs[0]
-		n := *g.MinReplicas + int32(h.more.IntN(4)) //nolint:gosec // small
+		n := *g.MinReplicas + int32(h.rand.IntN(4)) //nolint:gosec // small
 		h.w.clusters.edit(rc, func(rc *rayv1.RayCluster) {
 			g := &rc.Spec.WorkerGroupSpecs[0]
 			g.Replicas, g.MaxReplicas = &n, &n
@@ -245,13 +237,13 @@ func (h *eventSource) resize() {
 }
 
 func (h *eventSource) suspend() {
-	if rc, ok := pickOne(h.more, h.w.clusters.list()); ok && !ray.Suspended(rc) {
+	if rc, ok := pickOne(h.rand, h.w.clusters.list()); ok && !ray.Suspended(rc) {
 		h.setSuspend(rc, true)
 	}
 }
 
 func (h *eventSource) resume() {
-	if rc, ok := pickOne(h.more, h.w.clusters.list()); ok && ray.Suspended(rc) {
+	if rc, ok := pickOne(h.rand, h.w.clusters.list()); ok && ray.Suspended(rc) {
 		h.setSuspend(rc, false)
 	}
 }
@@ -275,8 +267,8 @@ func newPod(name, queue string, gpus int64) *corev1.Pod {
 // createPod creates a pod without owner.
 func (h *eventSource) createPod() {
 	w := h.w
-	queue := randomLeafQueue(h.more, w)
-	p := newPod(fmt.Sprintf("pod%d", w.serial), queue, int64(h.more.IntN(2)))
+	queue := randomLeafQueue(h.rand, w)
+	p := newPod(fmt.Sprintf("pod%d", w.serial), queue, int64(h.rand.IntN(2)))
 	w.addGate(p)
 	if class := h.priorityClass(); class != "" {
 		p.Labels[v1alpha1.PriorityClassLabel] = class
@@ -293,7 +285,7 @@ func (h *eventSource) endPod() {
 			mine = append(mine, p)
 		}
 	}
-	if p, ok := pickOne(h.more, mine); ok && (p.Spec.NodeName == "" || h.more.IntN(2) == 0) {
+	if p, ok := pickOne(h.rand, mine); ok && (p.Spec.NodeName == "" || h.rand.IntN(2) == 0) {
 		h.w.deletePod(p)
 		h.w.logLocked("deleted %s", p.Name)
 	} else if ok {
@@ -307,7 +299,7 @@ func foreign(p *corev1.Pod) bool { return p.Spec.SchedulerName == "default-sched
 // foreignPod binds a pod of another scheduler.
 func (h *eventSource) foreignPod() {
 	w := h.w
-	n, ok := pickOne(h.more, w.nodes.list())
+	n, ok := pickOne(h.rand, w.nodes.list())
 	if !ok || len(n.Spec.Taints) > 0 || n.Spec.Unschedulable || !readyNode(n) {
 		return
 	}
@@ -322,7 +314,7 @@ func (h *eventSource) foreignPod() {
 }
 
 func (h *eventSource) managedNode() (*corev1.Node, bool) {
-	n, ok := pickOne(h.more, h.w.nodes.list())
+	n, ok := pickOne(h.rand, h.w.nodes.list())
 	return n, ok && n.Spec.ProviderID != ""
 }
 
@@ -396,8 +388,8 @@ func (h *eventSource) restoreNode(n *corev1.Node) {
 
 func (h *eventSource) changeLimit() {
 	h.correctSlip()
-	q := h.w.queues.get("/" + randomLeafQueue(h.more, h.w))
-	to := float64(2 + h.more.IntN(9))
+	q := h.w.queues.get("/" + randomLeafQueue(h.rand, h.w))
+	to := float64(2 + h.rand.IntN(9))
 	h.w.queues.edit(q, func(q *queuev2.Queue) {
 		q.Spec.Resources.GPU.Limit, q.Spec.Resources.GPU.Quota = to, min(to, q.Spec.Resources.GPU.Quota)
 	})
@@ -407,7 +399,7 @@ func (h *eventSource) changeLimit() {
 
 // addBudget creates a PodDisruptionBudget that allows no disruption of a gang.
 func (h *eventSource) addBudget() {
-	if g, ok := pickOne(h.more, h.w.gangs()); ok {
+	if g, ok := pickOne(h.rand, h.w.gangs()); ok {
 		h.w.budgets.put(&policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: g.name},
 			Spec: policyv1.PodDisruptionBudgetSpec{
 				Selector: &metav1.LabelSelector{MatchLabels: map[string]string{gangLabel: g.name}},
@@ -417,7 +409,7 @@ func (h *eventSource) addBudget() {
 }
 
 func (h *eventSource) removeBudget() {
-	if b, ok := pickOne(h.more, h.w.budgets.list()); ok {
+	if b, ok := pickOne(h.rand, h.w.budgets.list()); ok {
 		h.w.budgets.drop(b)
 		h.w.logLocked("the PodDisruptionBudget of %s is deleted", b.Name)
 	}
@@ -432,14 +424,14 @@ func (h *eventSource) allowBinds() {
 }
 
 func (h *eventSource) addMark(marks map[string]bool, what string) {
-	if g, ok := pickOne(h.more, h.w.gangs()); ok {
+	if g, ok := pickOne(h.rand, h.w.gangs()); ok {
 		marks[g.name] = true
 		h.w.logLocked("%s %s", what, g.name)
 	}
 }
 
 func (h *eventSource) removeMark(marks map[string]bool, what string) {
-	if name, ok := pickOne(h.more, sorted(marks)); ok {
+	if name, ok := pickOne(h.rand, sorted(marks)); ok {
 		delete(marks, name)
 		h.w.logLocked("%s %s", what, name)
 	}

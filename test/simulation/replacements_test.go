@@ -20,7 +20,7 @@ var replacementEvents = []eventKind{
 }
 
 func (h *eventSource) publishImage() {
-	f, _ := pickOne(h.replacements, []flaw{flawless, flawless, flawless, neverRegisters, lacksDriver, breaksReplicas})
+	f, _ := pickOne(h.rand, []flaw{flawless, flawless, flawless, neverRegisters, lacksDriver, breaksReplicas})
 	h.w.publishImage(f)
 }
 
@@ -35,13 +35,13 @@ func drawReplacements(seed uint64) *simulation {
 	}
 	w.useKarpenter()
 	h := newEventSource(w, seed)
-	w.createServices(h.replacements)
-	firstImage := time.Duration(6+h.replacements.IntN(10)) * time.Minute
+	w.createServices(h.rand)
+	firstImage := time.Duration(6+h.rand.IntN(10)) * time.Minute
 	event := func(at time.Duration) {
 		if at.Truncate(time.Second) == firstImage {
 			h.publishImage()
 		}
-		if runRandom(h, h.replacements, replacementEvents); w.isTroubled && at > 10*time.Minute {
+		if h.draw(replacementEvents); w.isTroubled && at > 10*time.Minute {
 			h.next()
 		}
 	}

@@ -162,7 +162,7 @@ func (w *world) unusedHolder() string {
 // Events about shared GPUs.
 
 func (h *eventSource) createSharingPod() {
-	w, r := h.w, h.sharing
+	w, r := h.w, h.rand
 	p := newSharingPod(fmt.Sprintf("part%d", w.serial),
 		randomLeafQueue(r, w), []string{"0.25", "0.5", "0.6"}[r.IntN(3)])
 	if r.IntN(4) == 0 {
@@ -175,7 +175,7 @@ func (h *eventSource) createSharingPod() {
 
 // createSharingCluster creates a RayCluster whose workers share GPUs.
 func (h *eventSource) createSharingCluster() {
-	w, r := h.w, h.sharing
+	w, r := h.w, h.rand
 	workers := int32(2 + r.IntN(4)) //nolint:gosec // small
 	rc := newCluster(fmt.Sprintf("rc%d", w.serial), randomLeafQueue(r, w), workers, workers, 0)
 	template := &rc.Spec.WorkerGroupSpecs[0].Template
@@ -191,7 +191,7 @@ func (h *eventSource) endSharingPod() {
 			sharers = append(sharers, p)
 		}
 	}
-	if p, ok := pickOne(h.sharing, sharers); ok {
+	if p, ok := pickOne(h.rand, sharers); ok {
 		h.w.deletePod(p)
 		h.w.logLocked("deleted %s", p.Name)
 	}
@@ -205,7 +205,7 @@ func (h *eventSource) deleteHolder() {
 			holders = append(holders, p)
 		}
 	}
-	if p, ok := pickOne(h.sharing, holders); ok {
+	if p, ok := pickOne(h.rand, holders); ok {
 		h.w.deletedByHand[sharing.HeldGroup(p, systemNamespace)] = true
 		h.w.deletePod(p)
 		h.w.logLocked("deleted %s by hand", p.Name)

@@ -26,14 +26,14 @@ const ownClass, ownPriority = "production", 1000
 // nextSlip runs the slips of one second. There is at most one at a time.
 func (h *eventSource) nextSlip() {
 	if h.correction == nil {
-		runRandom(h, h.slips, slipEvents)
+		h.draw(slipEvents)
 	} else if !time.Now().Before(h.correctAt) {
 		h.correctSlip()
 	}
 }
 
 func (h *eventSource) beginSlip(name, mistake string, correction func()) {
-	h.slipped, h.correction, h.correctAt = name, correction, time.Now().Add(time.Duration(1+h.slips.IntN(60))*time.Second)
+	h.slipped, h.correction, h.correctAt = name, correction, time.Now().Add(time.Duration(1+h.rand.IntN(60))*time.Second)
 	h.w.logLocked("slip in %s: %s", name, mistake)
 }
 
@@ -46,8 +46,8 @@ func (h *eventSource) correctSlip() {
 }
 
 func (h *eventSource) mistypeQueue() {
-	q, _ := pickOne(h.slips, h.w.queues.list())
-	mistake, _ := pickOne(h.slips, sorted(invariants.QueueSlips))
+	q, _ := pickOne(h.rand, h.w.queues.list())
+	mistake, _ := pickOne(h.rand, sorted(invariants.QueueSlips))
 	h.w.queues.edit(q, invariants.QueueSlips[mistake])
 	h.w.noteQueueChange(q.Name, q.Spec.ParentQueue)
 	h.beginSlip(q.Name, mistake, func() {
@@ -57,7 +57,7 @@ func (h *eventSource) mistypeQueue() {
 }
 
 func (h *eventSource) deleteQueue() {
-	q, _ := pickOne(h.slips, h.w.queues.list())
+	q, _ := pickOne(h.rand, h.w.queues.list())
 	h.w.queues.drop(q)
 	h.beginSlip(q.Name, invariants.Deleted, func() {
 		again := q.DeepCopy()
@@ -79,7 +79,7 @@ func (h *eventSource) replaceClass() {
 	}
 	mistake := invariants.Deleted
 	h.w.classes.drop(h.w.classes.get("/" + ownClass))
-	if h.slips.IntN(3) == 0 {
+	if h.rand.IntN(3) == 0 {
 		mistake = "lowered"
 		h.w.putOwnClass(ownPriority / 10)
 	}

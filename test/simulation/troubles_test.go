@@ -33,7 +33,7 @@ func (h *eventSource) repairOldest() {
 
 // hangPod deletes a pod whose processes do not end.
 func (h *eventSource) hangPod() {
-	if p, ok := pickOne(h.trouble, h.w.pods.list()); ok && p.Spec.NodeName != "" && !isHolder(p) {
+	if p, ok := pickOne(h.rand, h.w.pods.list()); ok && p.Spec.NodeName != "" && !isHolder(p) {
 		h.hang(p)
 	}
 }
@@ -47,7 +47,7 @@ func (h *eventSource) hang(p *corev1.Pod) {
 
 // killNode lets a kubelet die. The taint eviction controller deletes the pods, and nothing confirms that they ended.
 func (h *eventSource) killNode() {
-	n, ok := pickOne(h.trouble, h.w.nodes.list())
+	n, ok := pickOne(h.rand, h.w.nodes.list())
 	if !ok || n.Spec.ProviderID == "" {
 		return
 	}
@@ -65,7 +65,7 @@ var ciliumTaint = corev1.Taint{Key: "node.cilium.io/agent-not-ready", Effect: co
 // taintNewNode taints a node that has just joined, as the operator of Cilium does until its agent runs there.
 func (h *eventSource) taintNewNode() {
 	w, taint := h.w, ciliumTaint
-	n, ok := pickOne(h.trouble, w.nodes.list())
+	n, ok := pickOne(h.rand, w.nodes.list())
 	if !ok || n.Spec.ProviderID == "" || time.Since(n.CreationTimestamp.Time) > 2*time.Minute {
 		return
 	}
@@ -104,7 +104,7 @@ func (w *world) discoverFeatures(g *group, i *instance) {
 }
 
 func (h *eventSource) mistypeParent() {
-	w, name := h.w, randomLeafQueue(h.trouble, h.w)
+	w, name := h.w, randomLeafQueue(h.rand, h.w)
 	if h.slipped == name {
 		return
 	}
@@ -125,7 +125,7 @@ func (h *eventSource) mistypeParent() {
 // protectRunning labels a RayCluster as non-preemptible.
 func (h *eventSource) protectRunning() {
 	w := h.w
-	rc, ok := pickOne(h.trouble, w.clusters.list())
+	rc, ok := pickOne(h.rand, w.clusters.list())
 	if !ok {
 		return
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func (h *eventSource) seconds(from, to int) time.Duration {
-	return time.Duration(from+h.latest.IntN(to-from)) * time.Second
+	return time.Duration(from+h.rand.IntN(to-from)) * time.Second
 }
 
 // pauseManager pauses the leader, often for longer than its lease lasts.
@@ -48,7 +48,7 @@ func (h *eventSource) removeGates() {
 			gated = append(gated, p)
 		}
 	}
-	one, _ := pickOne(h.latest, gated)
+	one, _ := pickOne(h.rand, gated)
 	for _, p := range gated {
 		if gangNameOf(p) == gangNameOf(one) {
 			h.w.removeGate(p)
