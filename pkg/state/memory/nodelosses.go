@@ -11,7 +11,8 @@ import (
 type NodeLoss struct {
 	Pods int `json:"pods"`
 	// Until is when the loss is forgotten, unless the workload awaits its restart or has pending pods at that time.
-	Until time.Time `json:"until"`
+	Until      time.Time  `json:"until"`
+	Successors successors `json:"successors,omitzero"`
 }
 
 const (
@@ -34,6 +35,10 @@ func (all nodeLosses) AddTo(s, previous *snapshot.Snapshot) {
 	}
 	if previous != nil {
 		all.observe(s, previous)
+	} else {
+		for workload, pods := range unseenSuccessors(s, func(workload string) successors { return all[workload].Successors }) {
+			all.fill(workload, pods)
+		}
 	}
 	all.expire(s)
 	if len(all) == 0 {
@@ -54,16 +59,22 @@ func (all nodeLosses) observe(s, previous *snapshot.Snapshot) {
 			loss, isKnown := all[g.ReplacedBy()]
 			hasRoom := isKnown || len(all) < maxNodeLosses
 			if hasRoom && isGoing(s.Node(p.Node)) {
-				all[g.ReplacedBy()] = NodeLoss{loss.Pods + 1, s.Now.Add(nodeLossRetention)}
+				all[g.ReplacedBy()] = NodeLoss{loss.Pods + 1, s.Now.Add(nodeLossRetention), successors{Since: s.Now}}
 			}
 		}
 	}
 	for _, g := range after {
-		if loss, isKnown := all[g.ReplacedBy()]; isKnown {
-			loss.Pods -= len(runningOnlyIn(g, previous.Gang(g.ID)))
-			all[g.ReplacedBy()] = loss
+		if _, isKnown := all[g.ReplacedBy()]; isKnown {
+			all.fill(g.ReplacedBy(), len(runningOnlyIn(g, previous.Gang(g.ID))))
 		}
 	}
+}
+
+func (all nodeLosses) fill(workload string, pods int) {
+	loss := all[workload]
+	loss.Pods -= pods
+	loss.Successors.Seen += pods
+	all[workload] = loss
 }
 
 func (all nodeLosses) expire(s *snapshot.Snapshot) {
@@ -77,7 +88,8 @@ func (all nodeLosses) expire(s *snapshot.Snapshot) {
 			delete(all, workload)
 		case s.Now.Before(loss.Until):
 		case slices.ContainsFunc(s.Gangs, waits):
-			all[workload] = NodeLoss{loss.Pods, s.Now.Add(nodeLossRetention)}
+			loss.Until = s.Now.Add(nodeLossRetention)
+			all[workload] = loss
 		default:
 			delete(all, workload)
 		}

@@ -12,7 +12,8 @@ import (
 type Vacancy struct {
 	snapshot.Vacancy `json:"vacancy"`
 	// Until is when it is forgotten, unless the workload awaits its restart or has pending or terminating pods at that time.
-	Until time.Time `json:"until"`
+	Until      time.Time  `json:"until"`
+	Successors successors `json:"successors,omitzero"`
 }
 
 // replicaRetention is short, because a replica that was deleted may also mean that its service has shrunk.
@@ -28,6 +29,10 @@ func (m *Memory) AddVacancies(s, previous *snapshot.Snapshot) {
 		all.expire(previous, s.Now) // A pod that is new in this snapshot must not renew a vacancy that has ended.
 		all.observe(s, previous)
 		m.keepInheritedQueues(s, previous)
+	} else {
+		for workload, pods := range unseenSuccessors(s, func(workload string) successors { return all[workload].Successors }) {
+			all.fill(workload, pods)
+		}
 	}
 	for workload, v := range all {
 		if s.Vacancies == nil {
@@ -55,7 +60,7 @@ func (all vacancies) observe(s, previous *snapshot.Snapshot) {
 				v.Hourly += tariff.HourlyCharge(p)
 			}
 			v.Pods, v.NodeGroup, v.Until = v.Pods+1, n.Group, s.Now.Add(retention)
-			v.MilliGPU, v.LostAt = v.MilliGPU+p.Request.MilliGPU, s.Now
+			v.MilliGPU, v.LostAt, v.Successors = v.MilliGPU+p.Request.MilliGPU, s.Now, successors{Since: s.Now}
 			if !v.AwaitedMove {
 				v.Admission, v.AwaitedMove = admissionIn(previous, g)
 			}
@@ -65,14 +70,18 @@ func (all vacancies) observe(s, previous *snapshot.Snapshot) {
 	snapshot.Diff(previous.Gangs, s.Gangs, func(g *snapshot.Gang) snapshot.GangID { return g.ID },
 		open, func(g *snapshot.Gang) { changed = append(changed, g) })
 	for _, g := range changed {
-		v, isKnown := all[g.ReplacedBy()]
-		if !isKnown {
-			continue
+		if _, isKnown := all[g.ReplacedBy()]; isKnown {
+			all.fill(g.ReplacedBy(), len(runningOnlyIn(g, previous.Gang(g.ID))))
 		}
-		v.Vacancy = v.Without(len(runningOnlyIn(g, previous.Gang(g.ID))))
-		if all[g.ReplacedBy()] = v; v.Pods <= 0 {
-			delete(all, g.ReplacedBy())
-		}
+	}
+}
+
+func (all vacancies) fill(workload string, pods int) {
+	v := all[workload]
+	v.Vacancy = v.Without(pods)
+	v.Successors.Seen += pods
+	if all[workload] = v; v.Pods <= 0 {
+		delete(all, workload)
 	}
 }
 

@@ -1,0 +1,44 @@
+package memory
+
+import (
+	"testing"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// A gang loses three of four pods. The leader sees one successor start, and further ones start just before it crashes.
+func TestSuccessorsAreCountedOnceAcrossACrash(t *testing.T) {
+	// at returns the cluster in some minute. The pods are given by the minute in which they started.
+	at := func(minute int, onOld []int, onNew ...int) *snapshot.Snapshot {
+		clock := func(minute int) time.Time { return takeover.Add(time.Duration(minute) * time.Minute) }
+		g := &snapshot.Gang{ID: "g", Kind: "RayCluster"}
+		for node, starts := range map[string][]int{"old": onOld, "new": onNew} {
+			for _, start := range starts {
+				g.Members = append(g.Members, &snapshot.Pod{UID: clock(start).String(), Node: node, Started: clock(start)})
+			}
+		}
+		return &snapshot.Snapshot{
+			Now: clock(minute), Gangs: []*snapshot.Gang{g},
+			Nodes:  []*snapshot.Node{{Name: "new"}, {Name: "old", Cordoned: true}},
+			Limits: snapshot.ClusterLimits{MaxMonthlyCost: new(snapshot.Dollars(1))},
+		}
+	}
+	for want, running := range [][]int{{4, 7, 8, 9}, {4, 7, 8}, {4, 7}} {
+		m := Open(Memory{}, &v1alpha1.Config{})
+		observe := func(s, previous *snapshot.Snapshot) *snapshot.Snapshot {
+			m.AddVacancies(s, previous)
+			m.NodeLosses.AddTo(s, previous)
+			return s
+		}
+		whole := observe(at(5, []int{1, 2, 3}, 4), nil)
+		observe(at(7, nil, 4, 7), observe(at(6, nil, 4), whole))
+		for range 2 {
+			s, workload := observe(at(10, nil, running...), nil), whole.Gangs[0].ReplacedBy()
+			if vacant, lost := s.Vacancies[workload].Pods, s.LostPods[workload]; vacant != want || lost != want {
+				t.Errorf("with %d running pods, %d may exceed the limits and %d the budget, want %d", len(running), vacant, lost, want)
+			}
+		}
+	}
+}
