@@ -2,7 +2,6 @@ package scheduler
 
 import (
 	"cmp"
-	"math"
 	"slices"
 	"time"
 
@@ -137,34 +136,16 @@ func (rn *renewer) tryNextMinute(obstacle plan.NodeObstacle) plan.NodeObstacle {
 	return obstacle
 }
 
-// obstacleToTurn applies the limits on how many nodes are replaced at a time. A gang that has more nodes than its NodePool allows can
-// only move as a whole, so it goes alone.
+// obstacleToTurn applies the limits on how many nodes are replaced at a time.
 func (rn *renewer) obstacleToTurn(r *renewal) plan.NodeObstacle {
 	if r.isEnding {
 		return ""
 	}
-	policy, others, inPool := r.group.Disruption, 0, 0
-	for _, o := range rn.active {
-		if o.isEnding || len(o.emptied) == 0 {
-			continue
-		}
-		if others++; policy != nil && o.group.Disruption != nil && o.group.Disruption.NodePool == policy.NodePool {
-			inPool += len(o.emptied)
-		}
-		if rn.takeTurns(r, o) {
-			return plan.AwaitsTurn
-		}
+	others := slices.DeleteFunc(slices.Clone(rn.active), func(o *renewal) bool { return o.isEnding || len(o.emptied) == 0 })
+	if obstacle := rn.obstacleOfNodePools(r, others); obstacle != "" {
+		return obstacle
 	}
-	allowed := math.MaxInt
-	if policy != nil {
-		if allowed = policy.Outdated; r.saving > 0 {
-			allowed = policy.Expensive
-		}
-	}
-	switch {
-	case allowed == 0:
-		return plan.NodePoolForbids
-	case others >= maxRenewals || (inPool > 0 && inPool+len(r.emptied) > allowed):
+	if len(others) >= maxRenewals || slices.ContainsFunc(others, func(o *renewal) bool { return rn.takeTurns(r, o) }) {
 		return plan.AwaitsTurn
 	}
 	return ""

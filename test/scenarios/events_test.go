@@ -787,6 +787,7 @@ func notReady(s *scenario, args []string) (string, error) {
 		for i := range n.Status.Conditions {
 			if n.Status.Conditions[i].Type == corev1.NodeReady {
 				n.Status.Conditions[i].Status = corev1.ConditionFalse
+				n.Status.Conditions[i].LastTransitionTime = metav1.NewTime(s.world.Now)
 			}
 		}
 	})

@@ -27,7 +27,7 @@ type budget struct {
 	Duration metav1.Duration `json:"duration"`
 }
 
-// disruptionPolicy counts as Karpenter does, except that it cannot see which nodes are not ready.
+// disruptionPolicy counts as Karpenter does. NodeClaims do not show which nodes are not ready, so the scheduler subtracts these.
 func (p *nodePool) disruptionPolicy(claims []nodeClaim, now time.Time) *cloud.DisruptionPolicy {
 	var nodes, draining int
 	for k := range claims {

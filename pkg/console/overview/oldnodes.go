@@ -96,12 +96,13 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 
 // remedies has the advice for the obstacles against which a restart does not help, or is not needed.
 var remedies = map[plan.NodeObstacle]string{
-	plan.NotSettled:       "If this lasts, check the newest pods of that workload",
-	plan.HasLastReplica:   "Add a replica, or roll out the service",
-	plan.PodBudgetForbids: "Let the PodDisruptionBudget allow one unavailable pod",
-	plan.NodePoolForbids:  "Check spec.disruption of the NodePool",
-	plan.LimitForbids:     "Leave room for one more node in the limits",
-	plan.NoSuccessor:      "If this lasts, check whether the node groups can launch nodes",
+	plan.NotSettled:        "If this lasts, check the newest pods of that workload",
+	plan.HasLastReplica:    "Add a replica, or roll out the service",
+	plan.PodBudgetForbids:  "Let the PodDisruptionBudget allow one unavailable pod",
+	plan.NodePoolForbids:   "Check spec.disruption of the NodePool",
+	plan.ExceedsNodeBudget: "Raise spec.disruption.budgets of the NodePool",
+	plan.LimitForbids:      "Leave room for one more node in the limits",
+	plan.NoSuccessor:       "If this lasts, check whether the node groups can launch nodes",
 }
 
 // checkBlockedDrain reports a node that Karpenter cannot delete because capmgr protects some of its pods.

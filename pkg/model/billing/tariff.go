@@ -65,7 +65,7 @@ func (t *Tariff) StaysAnyway(g *snapshot.NodeGroup, n *snapshot.Node) bool {
 	case g != nil:
 		return t.FixedNodes(g)[n.Name]
 	}
-	return n.Object == nil || n.Object.Labels["karpenter.sh/nodepool"] == "" || n.Object.Labels["karpenter.sh/capacity-type"] == "reserved"
+	return n.NodePool() == "" || n.Object.Labels["karpenter.sh/capacity-type"] == "reserved"
 }
 
 // FixedNodes returns the names of a group's reserved nodes, and of the oldest other nodes that make up its minimum size.

@@ -16,19 +16,20 @@ type NodeObstacle string
 
 // These are the obstacles.
 const (
-	AwaitsTurn       NodeObstacle = "nodes are replaced a few at a time"
-	JustStarted      NodeObstacle = "its pods have only recently started"
-	NotSettled       NodeObstacle = "a workload on it has other pods that are not ready"
-	WouldNotSurvive  NodeObstacle = "its work might not survive a move"
-	LosesTooMuch     NodeObstacle = "a move would lose more than it gains"
-	HasLastReplica   NodeObstacle = "a service has no other replica that would keep serving"
-	HasRayHead       NodeObstacle = "a Ray head cannot be moved by itself"
-	HasOtherPods     NodeObstacle = "capmgr moves only the pods that it schedules"
-	IsProtected      NodeObstacle = "an annotation protects the node or one of its pods"
-	PodBudgetForbids NodeObstacle = "a PodDisruptionBudget allows no eviction"
-	NodePoolForbids  NodeObstacle = "the disruption settings of its NodePool allow no replacement now"
-	LimitForbids     NodeObstacle = "the scaling limits and budgets leave no room for its successor"
-	NoSuccessor      NodeObstacle = "no successor that suits its pods can be bought now"
+	AwaitsTurn        NodeObstacle = "nodes are replaced a few at a time"
+	JustStarted       NodeObstacle = "its pods have only recently started"
+	NotSettled        NodeObstacle = "a workload on it has other pods that are not ready"
+	WouldNotSurvive   NodeObstacle = "its work might not survive a move"
+	LosesTooMuch      NodeObstacle = "a move would lose more than it gains"
+	HasLastReplica    NodeObstacle = "a service has no other replica that would keep serving"
+	HasRayHead        NodeObstacle = "a Ray head cannot be moved by itself"
+	HasOtherPods      NodeObstacle = "capmgr moves only the pods that it schedules"
+	IsProtected       NodeObstacle = "an annotation protects the node or one of its pods"
+	PodBudgetForbids  NodeObstacle = "a PodDisruptionBudget allows no eviction"
+	NodePoolForbids   NodeObstacle = "the disruption settings of its NodePool allow no replacement now"
+	ExceedsNodeBudget NodeObstacle = "its job would leave more nodes at once than its NodePool allows"
+	LimitForbids      NodeObstacle = "the scaling limits and budgets leave no room for its successor"
+	NoSuccessor       NodeObstacle = "no successor that suits its pods can be bought now"
 )
 
 // PassesByItself reports whether nobody has to act for the node to be replaced.

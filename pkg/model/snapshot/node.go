@@ -100,6 +100,14 @@ func (n *Node) JustWorks() bool {
 		n.DrainAt.IsZero() && n.OutdatedSince.IsZero() && len(n.UnhealthyGPUs)+len(n.UnheldGPUs)+len(n.KubeletRejections) == 0
 }
 
+// NodePool returns the name of the node's NodePool, or "" if Karpenter does not manage the node.
+func (n *Node) NodePool() string {
+	if n.Object == nil {
+		return ""
+	}
+	return n.Object.Labels["karpenter.sh/nodepool"]
+}
+
 // UnhealthyGPUs is the Interruption of a node that is replaced because it has unhealthy GPUs.
 const UnhealthyGPUs = "unhealthy-gpus"
 

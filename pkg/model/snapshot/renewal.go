@@ -20,7 +20,7 @@ type Renewal struct {
 // DisruptionPolicy is what a NodePool allows at present. All node groups of the NodePool share the numbers.
 type DisruptionPolicy struct {
 	NodePool string
-	// Outdated and Expensive are how many more nodes may be replaced at a time for each reason.
+	// Outdated and Expensive are how many more nodes may be replaced at a time for each reason, if all nodes are ready.
 	Outdated, Expensive int
 	// ConsolidateAfter is how long pods must have run before they are moved to save money.
 	ConsolidateAfter time.Duration
