@@ -51,7 +51,7 @@ func (b *nodeBuilder) setSparedPods(n *snapshot.Node) {
 	}
 	deleted := n.Object.DeletionTimestamp
 	hasTime := deleted != nil && slices.ContainsFunc(n.Object.Status.Conditions, isReady) &&
-		b.isBefore(b.snapshot.Now, deleted.Add(snapshot.DrainNotice), nodeTimer(n.Name))
+		b.isBefore(b.snapshot.Now, b.memory.Watched(deleted.Time).Add(snapshot.DrainNotice), nodeTimer(n.Name))
 	for _, p := range n.Pods {
 		switch g := b.snapshot.Gang(p.Gang); {
 		case p.Object == nil:

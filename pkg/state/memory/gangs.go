@@ -218,8 +218,8 @@ func (m *Memory) CompleteGang(g, before *snapshot.Gang, s *snapshot.Snapshot, is
 		r.deferIdlePolicy(g, before, s)
 		r.setMayRunUntil(g, s)
 		r.setWaitingSince(g, before, s.Now)
-		r.setGPUsUsedUntil(g, s.Now)
-		r.setUseAfterEnd(g, s.Now, isBefore)
+		r.setGPUsUsedUntil(g, &m.Observations, s.Now)
+		r.setUseAfterEnd(g, &m.Observations, s.Now, isBefore)
 	})
 }
 

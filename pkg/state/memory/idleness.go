@@ -13,7 +13,7 @@ import (
 
 // setGPUsUsedUntil makes an idle timeout count from the last measured use of a GPU. Ray may have called the cluster idle for days, so
 // otherwise a pause of the program or a restart of the agent would suspend it at once.
-func (r *Gang) setGPUsUsedUntil(g *snapshot.Gang, now time.Time) {
+func (r *Gang) setGPUsUsedUntil(g *snapshot.Gang, seen *Observations, now time.Time) {
 	switch {
 	case g.Ray.IdleTimeout == 0 || g.Suspended:
 		r.UsesGPUs, r.GPUsUsedUntil = false, time.Time{}
@@ -22,11 +22,13 @@ func (r *Gang) setGPUsUsedUntil(g *snapshot.Gang, now time.Time) {
 	case r.UsesGPUs:
 		r.UsesGPUs, r.GPUsUsedUntil = false, now
 	}
-	g.Ray.GPUsUsedUntil = r.GPUsUsedUntil
+	if g.Ray.IdleTimeout > 0 {
+		g.Ray.GPUsUsedUntil = seen.Watched(r.GPUsUsedUntil)
+	}
 }
 
 // FirstReadingsDue returns the time by which a new leader should have its first measurements.
-func (m *Memory) FirstReadingsDue() time.Time { return m.TakenOverAt.Add(2 * time.Minute) }
+func (o *Observations) FirstReadingsDue() time.Time { return o.TakenOverAt.Add(2 * time.Minute) }
 
 // ObserveGPUUse records what has been measured for a running pod, and returns since when its GPUs have been unused without a gap. It returns
 // zero if they are in use or unmeasured. The source of the measurement is new if it knows nothing about the time before this leader.

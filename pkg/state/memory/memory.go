@@ -14,8 +14,6 @@ import (
 type Memory struct {
 	// InstalledAt is when capmgr first scheduled in this cluster. It is zero if that is unknown.
 	InstalledAt time.Time `json:"installedAt,omitzero"`
-	// BlockedDrains has the time at which capmgr first saw each node wait for pods that it has protected.
-	BlockedDrains map[string]time.Time `json:"blockedDrains,omitempty"`
 
 	// Purchases counts against the limit on new nodes per hour. A CapacityRequest cannot do that alone, because it is deleted with its gang.
 	Purchases []Purchase `json:"purchases,omitempty"`
@@ -92,8 +90,10 @@ type Observations struct {
 	StoppedAt time.Time `json:"stoppedAt,omitzero"`
 	// TakenOverAt is when the leader began.
 	TakenOverAt time.Time `json:"takenOverAt,omitzero"`
-	// FollowsOutage is true if nobody was watching before that.
-	FollowsOutage bool `json:"followsOutage,omitempty"`
+	// HandedOverAt is when the previous leader stopped. It is zero after a crash or a long outage.
+	HandedOverAt time.Time `json:"handedOverAt,omitzero"`
+	// WatchedSince is when the last crash or long outage ended. Nothing counts as idle before that.
+	WatchedSince time.Time `json:"watchedSince,omitzero"`
 	// Exits has the workloads whose pods fail and are replaced, by workloadKey.
 	Exits map[string]exits `json:"exits,omitempty"`
 
@@ -102,6 +102,8 @@ type Observations struct {
 	Boots        map[string]boot      `json:"boots,omitempty"`
 	Openings     map[string]opening   `json:"openings,omitempty"`
 	RefusedBinds map[string]time.Time `json:"refusedBinds,omitempty"`
+	// BlockedDrains has the time at which capmgr first saw each node wait for pods that it has protected.
+	BlockedDrains map[string]time.Time `json:"blockedDrains,omitempty"`
 
 	// UnusedGPUs records when each running pod stopped using its GPUs.
 	UnusedGPUs map[types.UID]time.Time `json:"unusedGPUs,omitempty"`

@@ -18,9 +18,8 @@ const maxOutage = 5 * time.Minute
 // TakeOver prepares a saved memory for a leader that begins now. After a crash or a long outage, nobody knows whether what was idle or
 // failing has been so ever since, and so those times start again.
 func (m *Memory) TakeOver(now time.Time) {
-	m.FollowsOutage = false
 	if m.StoppedAt.IsZero() || now.Sub(m.StoppedAt).Abs() > maxOutage {
-		m.Observations = Observations{FollowsOutage: true}
+		m.Observations = Observations{WatchedSince: now}
 		for queue := range m.MissingQueues {
 			m.MissingQueues[queue] = now
 		}
@@ -31,7 +30,20 @@ func (m *Memory) TakeOver(now time.Time) {
 			r.restartTimers(now)
 		}
 	}
-	m.StoppedAt, m.TakenOverAt = time.Time{}, now
+	m.HandedOverAt, m.StoppedAt, m.TakenOverAt = m.StoppedAt, time.Time{}, now
+}
+
+// followsOutage reports whether nobody was watching before this leader.
+func (o *Observations) followsOutage() bool {
+	return !o.TakenOverAt.IsZero() && o.HandedOverAt.IsZero()
+}
+
+// Watched returns the time from which a period that began at start has been watched without a gap.
+func (o *Observations) Watched(start time.Time) time.Time {
+	if start.Before(o.WatchedSince) {
+		return o.WatchedSince
+	}
+	return start
 }
 
 // restartTimers restarts the running timers at whose end the gang would be stopped.

@@ -14,7 +14,7 @@ import (
 // MayHaveWorkedInOutage reports whether the minimum of a gang may have stayed ready before this leader took over. The gang must be new to
 // this leader. created is the field of the same name in Checkup.
 func (m *Memory) MayHaveWorkedInOutage(g *snapshot.Gang, created time.Time) bool {
-	if !m.FollowsOutage || g.Created.After(m.TakenOverAt) || len(g.Members) == 0 && g.Ray.SuspendedByCapmgr {
+	if !m.followsOutage() || g.Created.After(m.TakenOverAt) || len(g.Members) == 0 && g.Ray.SuspendedByCapmgr {
 		return false
 	}
 	earliest := created.Add(containers.WorksAfter)

@@ -17,7 +17,7 @@ const (
 )
 
 // setUseAfterEnd judges whether somebody still uses the cluster that a finished RayJob has left behind.
-func (r *Gang) setUseAfterEnd(g *snapshot.Gang, now time.Time, isBefore func(time.Time) bool) {
+func (r *Gang) setUseAfterEnd(g *snapshot.Gang, seen *Observations, now time.Time, isBefore func(time.Time) bool) {
 	if g.End == nil || g.Ray.Cluster.UID == "" || g.Suspended {
 		r.UsedAfterEnd, r.GPUsUsedAfterEnd = false, false
 		r.UsedUntil, r.EndSeenAt = time.Time{}, time.Time{}
@@ -45,8 +45,12 @@ func (r *Gang) setUseAfterEnd(g *snapshot.Gang, now time.Time, isBefore func(tim
 	}
 	mayContinue := r.UsedUntil.After(traceEnds) || !g.RayAnswers()
 	isPaused := mayContinue && isBefore(r.UsedUntil.Add(pauseInUse))
-	g.Ray.UsedAfterEnd = r.UsedAfterEnd || isPaused
+	// A new leader decides before the heads and the exporters have answered.
+	isSilent := g.Ray.Status != nil && !g.RayAnswers()
+	isUnjudged := ended.After(seen.HandedOverAt) && (!g.RayAnswers() || slices.ContainsFunc(g.Members, isUnmeasured))
+	awaitsReadings := (isSilent || isUnjudged) && ended.Before(seen.TakenOverAt) && isBefore(seen.FirstReadingsDue())
+	g.Ray.UsedAfterEnd = r.UsedAfterEnd || isPaused || awaitsReadings
 	if !g.Ray.UsedAfterEnd {
-		g.Ray.AbandonedSince = cmp.Or(r.UsedUntil, ended)
+		g.Ray.AbandonedSince = seen.Watched(cmp.Or(r.UsedUntil, ended))
 	}
 }

@@ -29,7 +29,7 @@ func TestUseAfterEnd(t *testing.T) {
 		}}
 		g.Ray.Cluster.UID, g.Ray.Status = "cluster", &snapshot.RayStatus{Fresh: true}
 		now := ended.Add(step.after)
-		record.setUseAfterEnd(g, now, now.Before)
+		record.setUseAfterEnd(g, &Observations{}, now, now.Before)
 		if g.IsAbandoned() != step.isAbandoned {
 			t.Errorf("%s: got abandoned %t", step.what, g.IsAbandoned())
 		}
