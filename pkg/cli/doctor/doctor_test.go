@@ -3,6 +3,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -651,5 +652,14 @@ ok       custom resources
 `
 	if !strings.HasPrefix(out.String(), want) {
 		t.Errorf("got\n%s\nwant\n%s", out, want)
+	}
+}
+
+func TestOutageIsNotBlamedOnTheNetwork(t *testing.T) {
+	s := newSetup(t)
+	s.leader, s.webhookIsDown = "", true
+	report := fmt.Sprint(s.run(t).Findings)
+	if strings.Contains(report, "security group") || !strings.Contains(report, "Start a manager first") {
+		t.Error(report)
 	}
 }

@@ -138,6 +138,9 @@ func (d *Doctor) checkWebhook(ctx context.Context) ([]Finding, error) {
 		f.Remedy = fmt.Sprintf("Allow port %d from the control plane in the security group of the nodes, "+
 			"and check the pods: kubectl -n %s get endpointslices -l kubernetes.io/service-name=%s",
 			d.Config.Webhook.Port, d.Config.LeaderElection.Namespace, d.Config.Webhook.Service)
+		if leader, err := d.Leader(ctx); err == nil && leader == "" {
+			f.Remedy = "Start a manager first, because the managers serve the webhook"
+		}
 	}
 	return []Finding{f}, nil
 }
