@@ -45,6 +45,13 @@ status=$(capmgr status) || fail 'capmgr status does not reach the manager'
 [[ $status == *'Started train on 4 GPUs'* ]] || fail "capmgr status does not show the RayCluster: $status"
 pass 'capmgr status reaches the manager through the API server'
 
+# The exit status is not 0 after a warning.
+report=$(capmgr doctor) || true
+echo "$report"
+grep --quiet '^ok  *manager' <<<"$report" || fail 'capmgr doctor does not find the manager'
+! grep --quiet '^error' <<<"$report" || fail 'capmgr doctor reports an error'
+pass 'capmgr doctor reports no error for the chart with the agent'
+
 # processes prints the number of processes on the real node that pods with fake GPUs have started.
 processes() { docker exec capmgr-control-plane pgrep --count --full 'sleep 3600' || true; }
 

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -70,6 +71,7 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 			Conditions:  []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}},
 		},
 	}
+	remembered := fmt.Errorf("%w, all requested instance types were unavailable during launch", fakekarpenter.ErrInsufficientCapacity)
 	for name, tc := range map[string]struct {
 		group, zone, limits, want string
 		refusal                   error
@@ -85,6 +87,7 @@ func TestEKSTestLaunchWithKarpenter(t *testing.T) {
 		"other zone":         {zone: "us-east-1b", refusal: errors.New("not authorized"), want: "in us-east-1b costs"},
 		"unknown zone":       {zone: "us-east-1z", want: "check --zone"},
 		"sold out":           {refusal: fakekarpenter.ErrInsufficientCapacity, want: "Choose one with --zone"},
+		"remembered refusal": {refusal: remembered, want: "the cause is unknown"},
 		"instance ends":      {ends: true, want: "its NodeClaim was deleted"},
 	} {
 		t.Run(name, func(t *testing.T) {

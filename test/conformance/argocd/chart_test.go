@@ -1,6 +1,7 @@
 package argocd
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -131,6 +132,7 @@ func (e *env) testOutage(t *testing.T) {
 		e.Run(t, c.Text)
 	}
 	e.AwaitPods(t, workersOf("guide"), gpuLimit+2, 0)
+	e.leaveNamedScheduler(t)
 
 	e.Run(t, "kubectl apply -f examples/argocd/capmgr.yaml")
 	e.awaitChart(t)
@@ -138,4 +140,17 @@ func (e *env) testOutage(t *testing.T) {
 	e.Await(t, "capmgr explain queue/guide", "GPUs: 5 in use")
 	e.loseWorker(t, "guide")
 	e.AwaitPods(t, workersOf("guide"), gpuLimit+1, 1)
+}
+
+// leaveNamedScheduler follows the last step of the way out, for a cluster whose templates ask for capmgr.
+func (e *env) leaveNamedScheduler(t *testing.T) {
+	const pods = "ray.io/cluster=named"
+	plain := strings.Replace(fmt.Sprintf(clusterManifest, "named", ""), "metadata: {", "metadata: {namespace: research, ", 1)
+	named := strings.NewReplacer("{spec: {", "{spec: {schedulerName: capmgr, ", "nodeSelector:", "schedulerName: capmgr\n        nodeSelector:")
+	check(t, e.ApplyText(t.Context(), named.Replace(plain)))
+	e.AwaitPods(t, pods, 0, 2)
+	check(t, e.ApplyText(t.Context(), plain))
+	e.Run(t, "kubectl -n research delete pods --field-selector spec.nodeName= -l "+pods)
+	e.AwaitPods(t, pods, 2, 0)
+	e.Run(t, "kubectl -n research delete raycluster named --cascade=foreground")
 }
