@@ -276,6 +276,12 @@ func AskManager(ctx context.Context, c client.Client, rc *rest.Config, namespace
 	return managerIn(namespace, c, rc).ask(ctx, http.MethodPost, path, nil, result)
 }
 
+// AskForOverview returns what capmgr status shows for the manager in a namespace.
+func AskForOverview(ctx context.Context, c client.Client, rc *rest.Config, namespace string) (*overview.Overview, error) {
+	o := &overview.Overview{}
+	return o, managerIn(namespace, c, rc).ask(ctx, http.MethodGet, overviewURL(false), nil, o)
+}
+
 // managerIn returns a transport to the manager in a namespace, for commands that have no managerFlags.
 func managerIn(namespace string, c client.Client, rc *rest.Config) *leaderTransport {
 	at := managerFlags{namespace: namespace, address: os.Getenv("CAPMGR_MANAGER_ADDRESS")}

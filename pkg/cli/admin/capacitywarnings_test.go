@@ -27,7 +27,7 @@ func TestCapacityWarnings(t *testing.T) {
 	api := fake.NewClientBuilder().WithScheme(manager.Scheme()).Build()
 	for gpus, want := range map[int32]string{4: "", 8: "only 4 GPUs, but the quotas of the queues add up to 8"} {
 		team := queueOptions{name: "team", gpus: gpus, limit: gpus, hourlyCost: new(dollars(20))}
-		got := strings.Join(capacityWarnings(t.Context(), api, provider, c, team.queue()), "\n")
+		got := strings.Join(capacityWarnings(t.Context(), api, provider, c, nil, team.queue()), "\n")
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("with %d GPUs, got %q, want %q", gpus, got, want)
 		}

@@ -255,7 +255,8 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 	}
 	o.warnAboutPurchases(cmd, others)
 	if config, err := cli.ConfigOf(cmd); err == nil {
-		for _, warning := range capacityWarnings(cmd.Context(), c, karpenter.New(c), config, o.queue()) {
+		known := groupsOfManager(cmd.Context(), c, rc, config)
+		for _, warning := range capacityWarnings(cmd.Context(), c, karpenter.New(c), config, known, o.queue()) {
 			cli.Warn(cmd, warning)
 		}
 	}

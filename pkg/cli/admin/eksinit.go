@@ -44,7 +44,7 @@ Without --cluster, it finds the NodePools of Karpenter that allow GPUs. That nee
   capmgr eks init >config.yaml
 
 With --cluster, it finds the Auto Scaling groups that have GPUs. That needs AWS credentials with the permissions in
-deploy/eks/iam/read-policy.json, and no kubeconfig:
+deploy/eks/iam/read-policy.json. With a kubeconfig for that cluster, it also compares the limits with your queues and services:
 
   capmgr eks init --cluster ray-prod >config.yaml
 
@@ -61,7 +61,7 @@ Exit status: 0 the configuration was printed, 1 there are no node groups for it,
 	}
 	f := cmd.Flags()
 	f.StringVar(&o.cluster, "cluster", "", "name of the EKS cluster whose Auto Scaling groups are read")
-	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file with which NodePools are read (default: KUBECONFIG, or ~/.kube/config)")
+	f.StringVar(&o.kubeconfig, "kubeconfig", "", "kubeconfig file with which the cluster is read (default: KUBECONFIG, or ~/.kube/config)")
 	f.StringVar(&o.region, "region", "", "AWS region (default: AWS_REGION, or the region of the AWS profile)")
 	f.BoolVar(&o.takeOver, "from-cluster-autoscaler", false,
 		"include node groups with the tag "+tags.ClusterAutoscaler+", which EKS adds to all managed node groups")
@@ -98,11 +98,11 @@ func (o eksInit) run(ctx context.Context) error {
 		})
 		return cli.ExitCode(1)
 	}
-	return o.configure(found)
+	return o.configure(ctx, found)
 }
 
 // configure prints a configuration for the Auto Scaling groups of a cluster, followed by the next steps.
-func (o eksInit) configure(found aws.Cluster) error {
+func (o eksInit) configure(ctx context.Context, found aws.Cluster) error {
 	var groups []aws.GroupSettings
 	skipped := map[string]string{} // This maps the name of a group to the reason.
 	for _, g := range found.Groups {
@@ -123,6 +123,7 @@ func (o eksInit) configure(found aws.Cluster) error {
 			return err
 		}
 		o.printChanges(config, groups)
+		o.warnAboutCapacity(ctx, config, groups)
 	}
 	o.printSkipped(skipped)
 	if len(groups) == 0 {

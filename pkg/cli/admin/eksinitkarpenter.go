@@ -62,9 +62,7 @@ func (o eksInit) runForKarpenter(ctx context.Context) error {
 	o.configurePrices(ctx, c)
 	o.configureDCGMExporter(ctx, c)
 	if config, err := configfile.Decode(printed.Bytes()); err == nil {
-		for _, warning := range capacityWarnings(ctx, c, karpenter.New(c), config) {
-			fmt.Fprintf(o.notes, "\nWarning: %s.\n", warning)
-		}
+		o.printWarnings(capacityWarnings(ctx, c, karpenter.New(c), config, nil))
 	}
 	return nil
 }

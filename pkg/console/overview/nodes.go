@@ -20,6 +20,9 @@ type NodeGroup struct {
 	Max          int              `json:"maxNodes,omitempty"`
 	Hourly       snapshot.Dollars `json:"hourlyMicroDollars"`
 
+	// NodePrice is what one more node would cost per hour, after the discount.
+	NodePrice snapshot.Dollars `json:"nodePriceMicroDollars,omitempty"`
+
 	// Usable includes the Idle nodes.
 	Usable int `json:"usable"`
 	Idle   int `json:"idle"`
@@ -83,7 +86,7 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 		}
 	}
 	for _, g := range s.NodeGroups {
-		group := NodeGroup{Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, Max: g.Max, Nodes: byGroup[g.Name]}
+		group := NodeGroup{Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, Max: g.Max, NodePrice: g.Price, Nodes: byGroup[g.Name]}
 		for _, i := range g.Instances {
 			if i.Node != "" || i.IsGoing() {
 				continue

@@ -59,6 +59,18 @@ func TestInstallationsWithoutKarpenter(t *testing.T) {
 	for _, page := range []string{"docs/start/eks.md", "docs/nodes/cluster-autoscaler.md", "docs/admin/security.md"} {
 		t.Run(filepath.Base(page), func(t *testing.T) { e.install(t, page) })
 	}
+	t.Run("quota beyond the limits", func(t *testing.T) {
+		const warning = "the quotas of the queues add up to 1000"
+		e.install(t, "docs/start/eks.md")
+		for _, command := range []string{
+			"capmgr create queue large --gpus 1000",
+			"capmgr eks init --kubeconfig $KUBECONFIG --cluster " + aws.ClusterName + " --region " + aws.Region,
+		} {
+			if out := e.Run(t, command+" 2>&1"); !strings.Contains(out, warning) {
+				t.Errorf("%s does not warn:\n%s", command, out)
+			}
+		}
+	})
 }
 
 // install runs each installation that a page shows, and leaves the last one in place.
