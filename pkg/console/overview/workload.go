@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -143,6 +144,9 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	case w.Running:
 		return message.Plain("capmgr does not know when it will end")
 	case status.ETAIsRetry:
+		if status.NextAction.String() == explain.RetriesAfterPause {
+			next = message.Text{}
+		}
 		return message.Sentences(next, message.Format("capmgr tries again at %s", Clock(status.ETA, now)))
 	case !status.ETA.IsZero():
 		return message.Sentences(message.Format("It is expected to start at %s", Clock(status.ETA, now)), next)

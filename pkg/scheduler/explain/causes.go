@@ -169,8 +169,11 @@ func children(n int) string {
 	return fmt.Sprintf("%d child queues", n)
 }
 
+// RetriesAfterPause is the next action after a failed start. Where the time of that attempt is shown, it adds nothing.
+const RetriesAfterPause = "capmgr tries again after a pause"
+
 func startFailedTexts(g *gang.Info) resultTexts {
-	t := resultTexts{nextAction: message.Plain("capmgr tries again after a pause")}
+	t := resultTexts{nextAction: message.Plain(RetriesAfterPause)}
 	switch f := g.StartFailure; f.Action {
 	case snapshot.ShareGPU:
 		t.message = message.Format("it got no GPU to share%s", quote(g, f.Message))
