@@ -139,9 +139,10 @@ type NodeGroup struct {
 
 // DisruptionPolicy says how many instances of a NodePool may be replaced now. See snapshot.DisruptionPolicy.
 type DisruptionPolicy struct {
-	NodePool            string
-	Outdated, Expensive int
-	ConsolidateAfter    time.Duration
+	NodePool                  string
+	Outdated, Expensive       int
+	OutdatedJob, ExpensiveJob int
+	ConsolidateAfter          time.Duration
 }
 
 // Limit is a limit that several groups share. Each of these groups has a Limit with the same name.

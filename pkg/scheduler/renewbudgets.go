@@ -16,17 +16,17 @@ func (rn *renewer) obstacleOfNodePools(r *renewal, others []*renewal) plan.NodeO
 			continue
 		}
 		isChecked[policy.NodePool] = true
-		allowed := policy.Outdated
+		allowed, forJob := policy.Outdated, policy.OutdatedJob
 		if r.saving > 0 {
-			allowed = policy.Expensive
+			allowed, forJob = policy.Expensive, policy.ExpensiveJob
 		}
-		allowed -= rn.unreadyNodesIn(policy.NodePool)
-		switch own := rn.emptiedNodesIn(policy.NodePool, r); {
-		case allowed <= 0:
+		own, underWay := rn.emptiedNodesIn(policy.NodePool, r), rn.emptiedNodesIn(policy.NodePool, others...)
+		switch unready := rn.unreadyNodesIn(policy.NodePool); {
+		case unready >= allowed:
 			return plan.NodePoolForbids
-		case own > allowed:
+		case unready+own > max(allowed, forJob):
 			return plan.ExceedsNodeBudget
-		case own+rn.emptiedNodesIn(policy.NodePool, others...) > allowed:
+		case underWay > 0 && unready+underWay+own > allowed:
 			return plan.AwaitsTurn
 		}
 	}
@@ -43,7 +43,8 @@ func (rn *renewer) policyOf(n *snapshot.Node) *snapshot.DisruptionPolicy {
 func (rn *renewer) emptiedNodesIn(pool string, renewals ...*renewal) (nodes int) {
 	for _, r := range renewals {
 		for _, n := range r.emptied {
-			if policy := rn.policyOf(n); policy != nil && policy.NodePool == pool {
+			isReplaced := r.saving > 0 || isOutdated(n) // A job returns to its other nodes.
+			if policy := rn.policyOf(n); isReplaced && policy != nil && policy.NodePool == pool {
 				nodes++
 			}
 		}

@@ -208,7 +208,7 @@ var events = map[string]struct {
 
 	"roll-out":   {0, ": from now on, the new version of a Deployment or RayService replaces the old one when it is ready", rollOut},
 	"drift":      {1, "NODE...: Karpenter marks their NodeClaims as drifted", drift},
-	"disruption": {3, "GROUP OUTDATED EXPENSIVE: its NodePool lets that many nodes be replaced at a time", setDisruption},
+	"disruption": {3, "GROUP OUTDATED EXPENSIVE [rounded]: its NodePool lets that many nodes, or one job, be replaced at a time", setDisruption},
 	"keep-ready": {2, "PREFIX N: from now on, fail whenever fewer than N such pods are ready", keepReady},
 	"expect-on":  {3, "POD-PREFIX NODE-PREFIX N: fail unless N such pods run on such nodes", expectOn},
 

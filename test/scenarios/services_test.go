@@ -2,6 +2,8 @@ package scenarios
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -67,6 +69,9 @@ func setDisruption(s *scenario, args []string) (string, error) {
 	policy := &cloud.DisruptionPolicy{NodePool: "gpu"}
 	if _, err := fmt.Sscan(strings.Join(args[1:], " "), &policy.Outdated, &policy.Expensive); err != nil {
 		return "", err
+	}
+	if slices.Contains(args, "rounded") {
+		policy.OutdatedJob, policy.ExpensiveJob = math.MaxInt, math.MaxInt
 	}
 	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) { g.Disruption = policy })
 }

@@ -3,6 +3,7 @@ package karpenter
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	cron "github.com/robfig/cron/v3"
@@ -40,30 +41,43 @@ func (p *nodePool) disruptionPolicy(claims []nodeClaim, now time.Time) *cloud.Di
 		}
 	}
 	d := &p.Spec.Disruption
-	policy := &cloud.DisruptionPolicy{NodePool: p.Name, Outdated: max(0, d.allowed("Drifted", nodes, now)-draining)}
+	left := func(reason string) (atATime, forJob int) {
+		atATime, forJob = d.allowed(reason, nodes, now)
+		if atATime <= draining {
+			return 0, 0
+		}
+		return atATime - draining, forJob - draining
+	}
+	policy := &cloud.DisruptionPolicy{NodePool: p.Name}
+	policy.Outdated, policy.OutdatedJob = left("Drifted")
 	after, err := time.ParseDuration(cmp.Or(d.ConsolidateAfter, "0s")) // It may be "Never".
 	if err == nil && d.ConsolidationPolicy != "WhenEmpty" {
-		policy.Expensive, policy.ConsolidateAfter = max(0, d.allowed("Underutilized", nodes, now)-draining), after
+		policy.Expensive, policy.ExpensiveJob = left("Underutilized")
+		policy.ConsolidateAfter = after
 	}
 	return policy
 }
 
-// allowed returns the strictest budget that applies to a reason now. As in Karpenter, an invalid budget allows nothing.
-func (d *disruption) allowed(reason string, nodes int, now time.Time) int {
-	budgets, least := d.Budgets, nodes
+// allowed returns the strictest budget that applies to a reason now, and the strictest that is no percentage. As in Karpenter, an invalid
+// budget allows nothing.
+func (d *disruption) allowed(reason string, nodes int, now time.Time) (least, leastNumber int) {
+	budgets, least, leastNumber := d.Budgets, nodes, nodes
 	if budgets == nil {
 		budgets = []budget{{Nodes: "10%"}}
 	}
 	for _, b := range budgets {
 		most, err := b.allowed(nodes, now)
 		if err != nil {
-			return 0
+			return 0, 0
 		}
-		if b.Reasons == nil || slices.Contains(b.Reasons, reason) {
-			least = min(least, most)
+		if b.Reasons != nil && !slices.Contains(b.Reasons, reason) {
+			continue
+		}
+		if least = min(least, most); !strings.HasSuffix(b.Nodes, "%") {
+			leastNumber = min(leastNumber, most)
 		}
 	}
-	return least
+	return least, leastNumber
 }
 
 func (b *budget) allowed(nodes int, now time.Time) (int, error) {

@@ -19,13 +19,15 @@ func TestDisruptionPolicy(t *testing.T) {
 	}
 	claims[0].DeletionTimestamp = &metav1.Time{Time: monday}
 	for spec, want := range map[string]cloud.DisruptionPolicy{
-		`{}`:                               {Outdated: 2, Expensive: 2},
-		`{consolidateAfter: 1h}`:           {Outdated: 2, Expensive: 2, ConsolidateAfter: time.Hour},
-		`{consolidateAfter: Never}`:        {Outdated: 2},
-		`{consolidationPolicy: WhenEmpty}`: {Outdated: 2},
-		`{budgets: [{nodes: "5"}, {nodes: "0", reasons: [Drifted]}]}`:          {Expensive: 4},
+		`{}`: {Outdated: 2, OutdatedJob: 20, Expensive: 2, ExpensiveJob: 20},
+		`{budgets: [{nodes: 10%}, {nodes: "6"}]}`:                              {Outdated: 2, OutdatedJob: 5, Expensive: 2, ExpensiveJob: 5},
+		`{budgets: [{nodes: 0%}]}`:                                             {},
+		`{consolidateAfter: 1h}`:                                               {Outdated: 2, OutdatedJob: 20, Expensive: 2, ExpensiveJob: 20, ConsolidateAfter: time.Hour},
+		`{consolidateAfter: Never}`:                                            {Outdated: 2, OutdatedJob: 20},
+		`{consolidationPolicy: WhenEmpty}`:                                     {Outdated: 2, OutdatedJob: 20},
+		`{budgets: [{nodes: "5"}, {nodes: "0", reasons: [Drifted]}]}`:          {Expensive: 4, ExpensiveJob: 4},
 		`{budgets: [{nodes: "0", schedule: "0 9 * * mon-fri", duration: 8h}]}`: {},
-		`{budgets: [{nodes: "0", schedule: "@daily", duration: 8h}]}`:          {Outdated: 20, Expensive: 20},
+		`{budgets: [{nodes: "0", schedule: "@daily", duration: 8h}]}`:          {Outdated: 20, OutdatedJob: 20, Expensive: 20, ExpensiveJob: 20},
 		`{budgets: [{nodes: "5", schedule: sometimes, duration: 8h}]}`:         {},
 	} {
 		var pool nodePool

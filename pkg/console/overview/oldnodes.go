@@ -87,7 +87,8 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 		g := f.Snapshot.Gang(p.Gang)
 		return !p.BelongsToNode && !p.Terminating && (g == nil || g.IsReplica() || g.Kind == "RayCluster")
 	}
-	if (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds)) {
+	staysForGood := (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds))
+	if staysForGood || old.Obstacle == plan.ExceedsNodeBudget {
 		p.Class, p.Help = Wastes, message.Plain(cmp.Or(remedies[old.Obstacle], "Roll out or restart the workloads that do not end by themselves"))
 	}
 	p.ID = id + n.Name
@@ -101,7 +102,7 @@ var remedies = map[plan.NodeObstacle]string{
 	plan.PodBudgetForbids:  "Let the PodDisruptionBudget allow one unavailable pod",
 	plan.NodePoolForbids:   "Check spec.disruption of the NodePool",
 	plan.ExceedsNodeBudget: "Raise spec.disruption.budgets of the NodePool",
-	plan.LimitForbids:      "Leave room for one more node in the limits",
+	plan.LimitForbids:      "Leave room for one more node in the scaling limits and the monthly budget",
 	plan.NoSuccessor:       "If this lasts, check whether the node groups can launch nodes",
 }
 

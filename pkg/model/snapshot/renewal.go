@@ -22,6 +22,9 @@ type DisruptionPolicy struct {
 	NodePool string
 	// Outdated and Expensive are how many more nodes may be replaced at a time for each reason, if all nodes are ready.
 	Outdated, Expensive int
+	// OutdatedJob and ExpensiveJob can be higher, and apply to a job that moves alone. Karpenter rounds a percentage up to a node, so that
+	// something can always move. Losing any node restarts a gang, so capmgr rounds up to a job. A number of nodes is never exceeded.
+	OutdatedJob, ExpensiveJob int
 	// ConsolidateAfter is how long pods must have run before they are moved to save money.
 	ConsolidateAfter time.Duration
 }

@@ -4,8 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/replay"
 )
 
@@ -20,6 +23,18 @@ type moveRuns struct {
 
 // emptyPools lets each interruption empty the Spot pool for an hour.
 func emptyPools(r *replay.Replay) { r.SpotShortage = time.Hour }
+
+// oneJobAtATime gives capmgr the default disruption budget of a NodePool with up to ten nodes.
+func oneJobAtATime(r *replay.Replay) {
+	newGroups := r.Groups
+	r.Groups = func() map[string]*simulate.Group {
+		groups := newGroups()
+		for _, g := range groups {
+			g.Disruption = &cloud.DisruptionPolicy{NodePool: "gpu", Expensive: 1, ExpensiveJob: math.MaxInt}
+		}
+		return groups
+	}
+}
 
 func allOf(changes ...func(*replay.Replay)) func(*replay.Replay) {
 	return func(r *replay.Replay) {
