@@ -90,10 +90,13 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 // waitForAdvice reports a wait that only a user can end, with the advice from the gang's status.
 func (f *finder) waitForAdvice(w waiter) {
 	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
-		first := all[0]
+		first, state := all[0], "cannot start"
+		if first.WasComplete && first.HasRunningPods() {
+			state = "lacks pods"
+		}
 		return finding{
 			Class:        KeepsWaiting,
-			Cause:        quotedStatus(first, "cannot start"),
+			Cause:        quotedStatus(first, state),
 			quotesStatus: true,
 			Help:         statusText(first.status, first.status.Advice),
 			Command:      f.explainCommand(first.Gang),
