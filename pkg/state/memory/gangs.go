@@ -55,6 +55,8 @@ type Gang struct {
 	InterruptedAt time.Time `json:"interruptedAt,omitzero"`
 	// MovedAt is when capmgr last moved workers of a gang that has Ray's autoscaler. It is kept only while they may be replaced twice.
 	MovedAt time.Time `json:"movedAt,omitzero"`
+	// PodsBeforeMove has the running pods of each group at that time. As many are no duplicates.
+	PodsBeforeMove map[string]int `json:"podsBeforeMove,omitempty"`
 	// ResumedAt is when capmgr resumed the suspended gang.
 	ResumedAt time.Time `json:"resumedAt,omitzero"`
 	// LacksToleration is true if the cluster has not added the GPU toleration to workers that are gone now.

@@ -19,10 +19,10 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 		return
 	}
 	if !isBefore(r.MovedAt.Add(v1alpha1.DefaultProvisionTimeout)) {
-		r.MovedAt = time.Time{}
+		r.MovedAt, r.PodsBeforeMove = time.Time{}, nil
 	}
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && (!r.MovedAt.IsZero() || isBefore(r.InterruptedAt.Add(v1alpha1.DefaultProvisionTimeout))) {
-		findDuplicates(g)
+		r.findDuplicates(g)
 	}
 	if g.Ray.Program.ToleratesLoss {
 		r.forgetDependencies()
@@ -185,13 +185,16 @@ func allowedReplicas(g *snapshot.Gang, w *snapshot.WorkerGroup) int {
 
 // findDuplicates marks the groups that have more workers than their program can use after an interruption or a move. Ray's autoscaler
 // replaces a worker as soon as it is drained, and KubeRay does so again when its pod is gone.
-func findDuplicates(g *snapshot.Gang) {
+func (r *Gang) findDuplicates(g *snapshot.Gang) {
 	for _, grp := range g.Groups {
 		w := grp.Workers
 		if w == nil || w.UsefulReplicas == nil || g.Ray.NeedsAllPodsToStart {
 			continue
 		}
 		isLeaving := func(p *snapshot.Pod) bool { return p.Group == grp.Name && p.Node != "" && p.Terminating }
-		w.HasDuplicates = w.Replicas > *w.UsefulReplicas && !slices.ContainsFunc(g.Members, isLeaving)
+		wanted := max(*w.UsefulReplicas, r.PodsBeforeMove[grp.Name]/max(1, w.Hosts))
+		if w.HasDuplicates = w.Replicas > wanted && !slices.ContainsFunc(g.Members, isLeaving); w.HasDuplicates {
+			w.UsefulReplicas = &wanted
+		}
 	}
 }

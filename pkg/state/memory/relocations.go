@@ -40,7 +40,11 @@ func (m *Memory) RecordRelocation(g *snapshot.Gang, pods []types.UID, destinatio
 	r.Pods = packPods(r.pods)
 	m.Relocations = append(m.Relocations, r)
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay {
-		m.UpdateGang(g.ID, func(record *Gang) { record.MovedAt = at })
+		running := map[string]int{}
+		for _, p := range runningOnlyIn(g, nil) {
+			running[p.Group]++
+		}
+		m.UpdateGang(g.ID, func(record *Gang) { record.MovedAt, record.PodsBeforeMove = at, running })
 	}
 }
 
