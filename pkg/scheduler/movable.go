@@ -1,9 +1,7 @@
 package scheduler
 
 import (
-	"cmp"
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -11,17 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
-// This file says which work survives the replacement of its node, and when it may be moved.
-
-const (
-	// settlingTime is how long a pod must have run before another one of its workload moves.
-	// A pod without a readiness probe is ready until it crashes.
-	settlingTime = time.Minute
-	// modelLoadingTime replaces it if Ray Serve runs replicas, but does not say whether they serve.
-	modelLoadingTime = minConsolidationAge
-	// longestLoad is how long a replica that is not ready is taken to be loading its model.
-	longestLoad = 30 * time.Minute
-)
+// This file says which work survives the replacement of its node.
 
 // findParts finds what has to move off a node. A node that can stay is left only if it becomes empty, because it is paid for otherwise.
 func (rn *renewer) findParts(r *renewal) plan.NodeObstacle {
@@ -163,7 +151,7 @@ func (rn *renewer) isConsolidated(g *gang.Info, r *renewal) bool {
 func (rn *renewer) partOfService(g *gang.Info, p *snapshot.Pod, r *renewal) (*preempt.Victim, plan.NodeObstacle) {
 	if g.Kind != "RayCluster" {
 		isOther := func(o *gang.Info) bool { return o != g }
-		if r.isEnding || slices.ContainsFunc(rn.gangsOfService(g), isOther) || rn.isConsolidated(g, r) {
+		if r.isEnding || slices.ContainsFunc(rn.activeGangsOf(g), isOther) || rn.isConsolidated(g, r) {
 			return preempt.WholeOf(g), ""
 		}
 		return nil, plan.HasLastReplica
@@ -186,73 +174,4 @@ func (rn *renewer) partOfService(g *gang.Info, p *snapshot.Pod, r *renewal) (*pr
 		return nil, plan.LosesTooMuch
 	}
 	return v, ""
-}
-
-// serviceOf returns the UID of the object that has all replicas of a service.
-func serviceOf(g *gang.Info) string { return cmp.Or(g.RootOwner.UID, g.UID) }
-
-func (rn *renewer) gangsOfService(g *gang.Info) []*gang.Info {
-	if rn.services == nil {
-		rn.services = map[string][]*gang.Info{}
-		for _, o := range rn.ordered {
-			if o.StaysUp && len(o.Members) > 0 {
-				rn.services[serviceOf(o)] = append(rn.services[serviceOf(o)], o)
-			}
-		}
-	}
-	return rn.services[serviceOf(g)]
-}
-
-// obstacleToMove says why a part that can be moved has to wait.
-func (rn *renewer) obstacleToMove(v *preempt.Victim) plan.NodeObstacle {
-	gangs := []*gang.Info{v.Gang}
-	if v.Gang.StaysUp {
-		gangs = rn.gangsOfService(v.Gang)
-	}
-	isMoving := slices.ContainsFunc(rn.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(v.Gang, r) })
-	isUpgrading := v.Gang.Kind == "RayCluster" && len(gangs) > 1
-	switch {
-	case isMoving || isUpgrading:
-		return plan.AwaitsTurn
-	case slices.ContainsFunc(gangs, func(g *gang.Info) bool { return !rn.isSettled(g) && (g != v.Gang || !rn.isStranded(v)) }):
-		return plan.NotSettled
-	case rn.preemption.IsBlocked(v):
-		return plan.PodBudgetForbids
-	}
-	return ""
-}
-
-// isStranded reports whether a replica does not work on its outdated node, while the rest of its gang does. The node may have a broken image
-// that has since been repaired. Such a replica would otherwise stay for good, and keep the others from moving.
-func (rn *renewer) isStranded(v *preempt.Victim) bool {
-	g := v.Gang
-	isStuck := func(p *snapshot.Pod) bool {
-		n := rn.snapshot.Node(p.Node)
-		return !p.Ready && !p.IsIdleRayNode() && n != nil && isOutdated(n) && rn.hasPassed(p.Started.Add(longestLoad))
-	}
-	isUnsettled := func(p *snapshot.Pod) bool {
-		return p.Terminating || (p.Node != "" && !p.Ready && !p.IsIdleRayNode() && !slices.Contains(v.Pods, p))
-	}
-	return g.StaysUp && g.HasMinimum && !g.Finishing && rn.victims.OfGang[g.ID] == 0 &&
-		slices.ContainsFunc(v.Pods, isStuck) && !slices.ContainsFunc(g.Members, isUnsettled)
-}
-
-// isSettled reports whether a gang works, and none of its pods is coming or going.
-func (rn *renewer) isSettled(g *gang.Info) bool {
-	o, program := rn.outcomes[g], &g.Ray.Program
-	isChanging := rn.victims.OfGang[g.ID] > 0 || (o != nil && (len(o.Bind) > 0 || o.Units > 0))
-	if isChanging || !g.HasMinimum || g.Finishing || g.Failure != nil || (program.Serve.IsKnown && !program.Serve.IsComplete) {
-		return false
-	}
-	age := settlingTime
-	if program.Serves && !program.Serve.IsKnown {
-		age = modelLoadingTime
-	}
-	return !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool {
-		// A worker of a RayService is never ready unless it has a replica.
-		works := !p.Failing && (p.Ready || program.Serve.IsKnown || p.IsIdleRayNode())
-		isNew := !rn.hasPassed(p.Started.Add(age))
-		n := rn.snapshot.Node(p.Node)
-		return p.Node != "" && (p.Terminating || !works || isNew || n == nil || !n.NotReadySince.IsZero())
-	})
 }

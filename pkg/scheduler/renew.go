@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
@@ -70,6 +71,7 @@ func (rn *renewer) renew() {
 	if rn.market == nil || rn.snapshot.Limits.KeepsOutdatedNodes {
 		return
 	}
+	var overdue []*renewal
 	checkpoint := rn.journal.Checkpoint()
 	for _, r := range rn.candidates() {
 		before := rn.journal.Checkpoint()
@@ -79,6 +81,9 @@ func (rn *renewer) renew() {
 		} else {
 			rn.journal.Rollback(before)
 			rn.keepSuccessors(r, obstacle)
+		}
+		if obstacle == plan.LimitForbids && r.node.IsOverdue {
+			overdue = append(overdue, r)
 		}
 		if obstacle != notCheaper {
 			rn.plan.OldNodes = append(rn.plan.OldNodes, plan.OldNode{Name: r.node.Name, Saving: r.saving, Obstacle: obstacle})
@@ -92,6 +97,9 @@ func (rn *renewer) renew() {
 		for _, e := range r.moves {
 			rn.move(e)
 		}
+	}
+	for _, r := range overdue {
+		rn.vacate(r)
 	}
 }
 
@@ -190,4 +198,23 @@ func (rn *renewer) move(e facts.Eviction) {
 		return
 	}
 	rn.evictions = append(rn.evictions, e)
+}
+
+// vacate empties a deleted node whose successor fits within the limits only afterwards. All other replicas of its services must serve, so
+// a broken image costs them one node.
+func (rn *renewer) vacate(r *renewal) {
+	for _, v := range r.parts {
+		lacksPods := rn.snapshot.Vacancies[v.Gang.ReplacedBy()].Pods > 0
+		if lacksPods || slices.ContainsFunc(rn.gangsOfService(v.Gang), func(g *gang.Info) bool { return !rn.isSettled(g) }) {
+			return
+		}
+	}
+	checkpoint, before := rn.journal.Checkpoint(), rn.victims.Evicted
+	if !rn.preemption.Move(r.parts) || rn.finder.evictsTooMany(before) {
+		rn.journal.Rollback(checkpoint)
+		return
+	}
+	for _, v := range r.parts {
+		rn.evictions = append(rn.evictions, facts.Eviction{Victim: v, Interrupted: true, Reason: explain.Interrupted(v.Gang, r.node)})
+	}
 }

@@ -36,7 +36,7 @@ func (rn *renewer) candidates() (all []*renewal) {
 	}
 	for _, r := range all {
 		earlier := rn.snapshot.Renewals[r.node.Name]
-		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.lastProgress(earlier).Add(maxIdleForRetry)))
+		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.givenUpAt(r, earlier)))
 	}
 	rank := func(r *renewal) int {
 		isDraining := slices.ContainsFunc(r.node.Pods, func(p *snapshot.Pod) bool { return p.GoesSoon() || rn.victims.IsEvicted(p) })
@@ -67,17 +67,28 @@ func (rn *renewer) successorsOf(r snapshot.Renewal) (nodes []*placement.Node) {
 	return nodes
 }
 
-// lastProgress returns when a renewal last bought successors, or a pod started on one of them.
-func (rn *renewer) lastProgress(r snapshot.Renewal) time.Time {
-	last := r.LastRound
-	for _, n := range rn.successorsOf(r) {
-		for _, p := range n.Pods {
-			if p.Started.After(last) {
-				last = p.Started
+// givenUpAt returns when a renewal that makes no progress loses its successors. The replicas of a service move in turn, so it counts as
+// progress when any of them starts on a successor, and then needs time to load its model.
+func (rn *renewer) givenUpAt(r *renewal, earlier snapshot.Renewal) time.Time {
+	progress, services := []time.Time{earlier.LastRound}, map[string]bool{}
+	for _, p := range r.node.Pods {
+		if g := rn.gangs[p.Gang]; g != nil && g.StaysUp {
+			services[serviceOf(g)] = true
+		}
+	}
+	for node, other := range rn.snapshot.Renewals {
+		for _, n := range rn.successorsOf(other) {
+			for _, p := range n.Pods {
+				switch g := rn.gangs[p.Gang]; {
+				case g != nil && services[serviceOf(g)]:
+					progress = append(progress, p.Started.Add(longestLoad))
+				case node == r.node.Name:
+					progress = append(progress, p.Started)
+				}
 			}
 		}
 	}
-	return last
+	return slices.MaxFunc(progress, time.Time.Compare).Add(maxIdleForRetry)
 }
 
 // load is what decides whether the pods of a node would cost less elsewhere. Most nodes of a large cluster share it with others.

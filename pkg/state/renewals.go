@@ -40,8 +40,12 @@ func hasLaunchedSuccessors(r *v1alpha1.CapacityRequest) bool {
 	return r.Spec.Gang.ReplacesNode() && slices.ContainsFunc(r.Status.Nodes, func(n v1alpha1.NodeStatus) bool { return len(n.Instances) > 0 })
 }
 
+// longestWaitOfService is how long a service may keep a deleted node for which it gets no successor. That leaves time to repair a broken
+// image, even over a holiday.
+const longestWaitOfService = 7 * snapshot.DrainNotice
+
 // setSparedPods finds the pods that stay on a deleted node for now. The cause of the deletion may be maintenance that is weeks away, and
-// Karpenter waits for annotated pods. Pods that await their successors do so for at most a day.
+// Karpenter waits for annotated pods. Jobs await their successors for at most a day.
 func (b *nodeBuilder) setSparedPods(n *snapshot.Node) {
 	if n.Interruption != cloud.NodeDeletion {
 		return
@@ -50,15 +54,19 @@ func (b *nodeBuilder) setSparedPods(n *snapshot.Node) {
 		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
 	}
 	deleted := n.Object.DeletionTimestamp
-	hasTime := deleted != nil && slices.ContainsFunc(n.Object.Status.Conditions, isReady) &&
-		b.isBefore(b.snapshot.Now, b.memory.Watched(deleted.Time).Add(snapshot.DrainNotice), nodeTimer(n.Name))
+	isWithin := func(wait time.Duration) bool {
+		return deleted != nil && slices.ContainsFunc(n.Object.Status.Conditions, isReady) &&
+			b.isBefore(b.snapshot.Now, b.memory.Watched(deleted.Time).Add(wait), nodeTimer(n.Name))
+	}
+	isFirstDay := isWithin(snapshot.DrainNotice)
 	for _, p := range n.Pods {
 		switch g := b.snapshot.Gang(p.Gang); {
 		case p.Object == nil:
 		case ownerForbidsDisruption(p.Object):
 			n.SparedPods = append(n.SparedPods, p.UID)
-		case hasTime && g != nil && b.snapshot.AwaitsSuccessors(g) && !p.Failing:
-			n.SparedPods, n.AwaitsSuccessor = append(n.SparedPods, p.UID), true
+		case g == nil || !b.snapshot.AwaitsSuccessors(g) || p.Failing:
+		case isFirstDay || (g.StaysUp && isWithin(longestWaitOfService)):
+			n.SparedPods, n.AwaitsSuccessor, n.IsOverdue = append(n.SparedPods, p.UID), true, !isFirstDay
 		}
 	}
 }

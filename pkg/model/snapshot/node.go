@@ -53,6 +53,8 @@ type Node struct {
 	SparedPods []string
 	// AwaitsSuccessor is true if some of these leave as soon as they have another place.
 	AwaitsSuccessor bool
+	// IsOverdue is true if they have waited for that for longer than DrainNotice, as only services do.
+	IsOverdue bool
 	// OutdatedSince is when the node drifted or expired. It is zero if the node is current.
 	OutdatedSince time.Time
 	// BlockedDrain is nil unless the node is being deleted, and waits for pods that capmgr has protected.
