@@ -47,7 +47,7 @@ func isValues(file, defaults map[string]any) bool {
 	if _, namesQueue := file["defaultQueue"].(string); namesQueue || file["kind"] != nil || file["apiVersion"] != nil {
 		return false
 	}
-	return slices.ContainsFunc(slices.Collect(maps.Keys(file)), func(key string) bool { return defaults[key] != nil })
+	return slices.ContainsFunc(slices.Collect(maps.Keys(file)), func(key string) bool { return defaults[key] != nil || key == "global" })
 }
 
 // render combines config and configOverrides, as the chart's template capmgr.config does.

@@ -14,6 +14,7 @@ func TestValues(t *testing.T) {
 	const own = "config: |\n  apiVersion: config.capmgr.io/v1alpha1\n  kind: CapacityManagerConfiguration\n  defaultQueue: own\n"
 	for _, tt := range []struct{ text, want string }{
 		{"image: {tag: v1}", "default [] true"},
+		{"global: {team: ml}", "default [] true"},
 		{"configOverrides: {ray: {namespaces: [a]}}", "default [a] true"},
 		{own + "  ray: {namespaces: [a], queryHeads: false}\nconfigOverrides: {ray: {namespaces: [b]}}", "own [b] false"},
 		{own + "  limits: {maxNodez: 1}", "limits.maxNodez: unknown field"},
