@@ -9,10 +9,20 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// isIdle reports whether a gang's Ray cluster has had no work for its workers for at least its idle timeout.
+// isIdle reports whether a gang's Ray cluster has had no work for its workers for at least its idle timeout. An outage of capmgr postpones
+// the removal of workers, but brings none back.
 func isIdle(g *snapshot.Gang, now time.Time) bool {
 	since, use := g.RayWorkersIdleSince()
-	return g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused && now.Sub(since) >= g.Ray.IdleTimeout
+	if g.Ray.IdleTimeout == 0 || use != snapshot.RayUnused {
+		return false
+	}
+	wouldShrink := func(grp snapshot.Subgroup) bool {
+		return grp.Workers != nil && grp.Workers.Replicas > IdleReplicas(g, &grp)
+	}
+	if slices.ContainsFunc(g.Groups, wouldShrink) {
+		since = g.Ray.Watched(since)
+	}
+	return now.Sub(since) >= g.Ray.IdleTimeout
 }
 
 // IdleReplicas returns how many replicas a worker group keeps while its cluster is idle. That is its minimum, unless drivers run on more
@@ -65,7 +75,7 @@ func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []pl
 			continue
 		}
 		if since, use := g.RayWorkersIdleSince(); g.Ray.IdleTimeout > 0 && use == snapshot.RayUnused {
-			hasPassed(since.Add(g.Ray.IdleTimeout))
+			hasPassed(g.Ray.Watched(since).Add(g.Ray.IdleTimeout))
 		}
 		step := plan.Suspend{Gang: g.Ref(), Object: g.Ray.Suspendable}
 		switch {
@@ -94,7 +104,7 @@ func IdlePolicyOf(s *snapshot.Snapshot, g *snapshot.Gang) snapshot.IdlePolicy {
 // neither applies. Both require an idle head and the absence of drivers, because a suspension destroys whatever still runs.
 func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Time) {
 	if since := g.RayUnattendedSince(); g.Ray.IdleTimeout > 0 && !since.IsZero() {
-		at = since.Add(2 * g.Ray.IdleTimeout)
+		at = g.Ray.Watched(since).Add(2 * g.Ray.IdleTimeout)
 	}
 	if policy.Action == snapshot.ReclaimAlways {
 		if reclaimed := policy.SuspendableAt(g.Idleness()); !reclaimed.IsZero() {

@@ -54,6 +54,8 @@ type RayWorkload struct {
 	IdleTermination IdleTermination
 	// GPUsUsedUntil is when the measurements last stopped showing any use of the GPUs. It is set only if there is an IdleTimeout.
 	GPUsUsedUntil time.Time
+	// WatchedSince is when the last outage of capmgr ended, during which the GPUs may have been used. It is set in the same cases.
+	WatchedSince time.Time
 	// UsedAfterEnd is true while the cluster of a finished RayJob is in use. Otherwise, AbandonedSince is when the job or that use ended.
 	UsedAfterEnd   bool
 	AbandonedSince time.Time
@@ -88,6 +90,9 @@ const (
 	RayResourcesRequested
 	RayGPUsInUse
 )
+
+// Watched returns from when a period of idleness counts towards the IdleTimeout.
+func (w *RayWorkload) Watched(since time.Time) time.Time { return later(since, w.WatchedSince) }
 
 // RayWorkersIdleSince returns when the gang's Ray cluster stopped needing its workers. If it still needs them, the time is zero, and use
 // says why.

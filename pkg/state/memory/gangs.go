@@ -44,6 +44,8 @@ type Gang struct {
 	UsedUntil    time.Time `json:"usedUntil,omitzero"`
 	// GPUsUsedAfterEnd is true if the last measurement showed that use.
 	GPUsUsedAfterEnd bool `json:"gpusUsedAfterEnd,omitempty"`
+	// AnsweredAfterEnd is true if the head of that cluster has answered, so that a new leader has reason to wait for it.
+	AnsweredAfterEnd bool `json:"answeredAfterEnd,omitempty"`
 	// LostPods and Preempted are the fields of the same names in snapshot.GangHistory.
 	LostPods  snapshot.RecentPreemption `json:"lostPods,omitzero"`
 	Preempted snapshot.RecentPreemption `json:"preempted,omitzero"`

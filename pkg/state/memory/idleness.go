@@ -23,7 +23,7 @@ func (r *Gang) setGPUsUsedUntil(g *snapshot.Gang, seen *Observations, now time.T
 		r.UsesGPUs, r.GPUsUsedUntil = false, now
 	}
 	if g.Ray.IdleTimeout > 0 {
-		g.Ray.GPUsUsedUntil = seen.Watched(r.GPUsUsedUntil)
+		g.Ray.GPUsUsedUntil, g.Ray.WatchedSince = r.GPUsUsedUntil, seen.WatchedSince
 	}
 }
 

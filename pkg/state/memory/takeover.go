@@ -48,7 +48,7 @@ func (o *Observations) Watched(start time.Time) time.Time {
 
 // restartTimers restarts the running timers at whose end the gang would be stopped.
 func (r *Gang) restartTimers(now time.Time) {
-	for _, since := range []*time.Time{&r.BelowMinimumSince, &r.GPUsUsedUntil, &r.UsedUntil, &r.EndSeenAt, &r.AwaitsGroupSince} {
+	for _, since := range []*time.Time{&r.BelowMinimumSince, &r.UsedUntil, &r.EndSeenAt, &r.AwaitsGroupSince} {
 		if !since.IsZero() {
 			*since = now
 		}

@@ -40,7 +40,7 @@ func TestTimesAfterTakeover(t *testing.T) {
 			"the node is idle":              m.ObserveIdle(takeover, n),
 			"the GPU is unused":             m.ObserveGPUUse(p, snapshot.NotInUse, false, takeover),
 			"the head is busy":              g.Ray.Status.HeadBusySince,
-			"the gang is idle":              m.Gangs["g"].GPUsUsedUntil,
+			"the gang is idle":              m.Watched(m.Gangs["g"].GPUsUsedUntil),
 			"the gang is below its minimum": m.Gangs["g"].BelowMinimumSince,
 			"the queue is missing":          m.MissingQueues["q"],
 		} {

@@ -19,7 +19,7 @@ const (
 // setUseAfterEnd judges whether somebody still uses the cluster that a finished RayJob has left behind.
 func (r *Gang) setUseAfterEnd(g *snapshot.Gang, seen *Observations, now time.Time, isBefore func(time.Time) bool) {
 	if g.End == nil || g.Ray.Cluster.UID == "" || g.Suspended {
-		r.UsedAfterEnd, r.GPUsUsedAfterEnd = false, false
+		r.UsedAfterEnd, r.GPUsUsedAfterEnd, r.AnsweredAfterEnd = false, false, false
 		r.UsedUntil, r.EndSeenAt = time.Time{}, time.Time{}
 		return
 	}
@@ -46,7 +46,8 @@ func (r *Gang) setUseAfterEnd(g *snapshot.Gang, seen *Observations, now time.Tim
 	mayContinue := r.UsedUntil.After(traceEnds) || !g.RayAnswers()
 	isPaused := mayContinue && isBefore(r.UsedUntil.Add(pauseInUse))
 	// A new leader decides before the heads and the exporters have answered.
-	isSilent := g.Ray.Status != nil && !g.RayAnswers()
+	r.AnsweredAfterEnd = r.AnsweredAfterEnd || g.RayAnswers()
+	isSilent := r.AnsweredAfterEnd && !g.RayAnswers()
 	isUnjudged := ended.After(seen.HandedOverAt) && (!g.RayAnswers() || slices.ContainsFunc(g.Members, isUnmeasured))
 	awaitsReadings := (isSilent || isUnjudged) && ended.Before(seen.TakenOverAt) && isBefore(seen.FirstReadingsDue())
 	g.Ray.UsedAfterEnd = r.UsedAfterEnd || isPaused || awaitsReadings

@@ -35,3 +35,22 @@ func TestUseAfterEnd(t *testing.T) {
 		}
 	}
 }
+
+// Somebody may have started a program while the manager restarted.
+func TestNewLeaderWaitsForTheHeadOfAFinishedJob(t *testing.T) {
+	for _, hasAnswered := range []bool{true, false} {
+		var record Gang
+		seen := &Observations{}
+		isAbandoned := func(after time.Duration, answers bool) bool {
+			g, now := &snapshot.Gang{End: &snapshot.End{At: takeover.Add(-time.Hour)}}, takeover.Add(after)
+			g.Ray.Cluster.UID, g.Ray.Status = "cluster", &snapshot.RayStatus{Fresh: answers}
+			record.setUseAfterEnd(g, seen, now, now.Before)
+			return g.IsAbandoned()
+		}
+		before := isAbandoned(-time.Minute, hasAnswered)
+		seen.HandedOverAt, seen.TakenOverAt = takeover.Add(-time.Minute), takeover
+		if first, later := isAbandoned(0, false), isAbandoned(2*time.Minute, false); !before || first == hasAnswered || !later {
+			t.Errorf("head has answered: %t; abandoned before the restart: %t, at first: %t, later: %t", hasAnswered, before, first, later)
+		}
+	}
+}
