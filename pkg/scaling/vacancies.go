@@ -61,12 +61,25 @@ func (s *Starts) savedWith(v snapshot.Vacancy, pod *snapshot.Pod) (saved snapsho
 			saved += l.chargeOf(queue, n, t.staying).cost
 		}
 	}
-	for _, n := range s.Nodes.Upcoming {
-		if _, buyers := l.buyerOf(n.Node); slices.Contains(buyers, queue) {
-			saved -= l.tariff.Bill(n.Node).Hourly
+	for _, n := range s.unusedNodes() {
+		if _, buyers := l.buyerOf(n); slices.Contains(buyers, queue) {
+			saved -= l.tariff.Bill(n).Hourly
 		}
 	}
 	return saved
+}
+
+// unusedNodes returns the nodes that are on their way, and the usable ones that are empty.
+func (s *Starts) unusedNodes() (nodes []*snapshot.Node) {
+	for _, n := range s.Nodes.Upcoming {
+		nodes = append(nodes, n.Node)
+	}
+	for _, n := range s.Nodes.Notable {
+		if n.Usable && !n.RunsWork() {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
 }
 
 func (s *Starts) cordonedNodes() []*snapshot.Node {
