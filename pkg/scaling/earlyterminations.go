@@ -28,7 +28,7 @@ func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, plan
 		isAtLimit := slices.ContainsFunc(reached, func(l *ExceededLimit) bool {
 			return l.Group != nil && l.Group.Name == g.Name && l.countsExistingNodes()
 		})
-		left := slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool { return i.IsGoing() || isPlanned[i.ID] })
+		left := slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool { return !countsForMinimum(i) || isPlanned[i.ID] })
 		removable := len(left) - g.Min
 		for _, i := range left {
 			n := s.Node(i.Node)

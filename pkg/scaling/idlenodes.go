@@ -86,11 +86,24 @@ func candidatesOf(
 		default:
 			candidates = append(candidates, i)
 		}
-		if !i.IsGoing() && (works || !isBroken(s, g, i)) {
+		if countsForMinimum(i) && (works || !isBroken(s, g, i)) {
 			removable++
 		}
 	}
 	return candidates, removable - g.Min
+}
+
+// countsForMinimum leaves out the instances that are going, and those that the cloud may yet refuse.
+func countsForMinimum(i snapshot.Instance) bool { return !i.IsGoing() && !i.NotLaunched }
+
+// beyondMinimum returns by how many instances a group exceeds its minimum.
+func beyondMinimum(g *snapshot.NodeGroup) (n int) {
+	for _, i := range g.Instances {
+		if countsForMinimum(i) {
+			n++
+		}
+	}
+	return n - g.Min
 }
 
 // isBroken reports whether an instance is no longer expected to become, or to remain, a usable node.

@@ -30,6 +30,11 @@ func TestIdleNodesToTerminate(t *testing.T) {
 		"idle for long enough": {
 			build: func(f fixture) { f.node(f.group("g5", 0, 4)) }, want: idleNode,
 		},
+		"a NodeClaim that may yet be refused does not count for the minimum": {build: func(f fixture) {
+			g := f.group("g5", 1, 4)
+			f.node(g)
+			g.Instances = append(g.Instances, snapshot.Instance{ID: "z-claim", NotLaunched: true})
+		}},
 		"idle for a minute": {
 			build: func(f fixture) { f.node(f.group("g5", 0, 4)).IdleSince = now.Add(-time.Minute) },
 			next:  4 * time.Minute,

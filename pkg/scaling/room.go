@@ -221,7 +221,7 @@ func aboveMinimum(empty []EmptyNode) []EmptyNode {
 	removable := map[*snapshot.NodeGroup]int{}
 	return slices.DeleteFunc(slices.Clone(empty), func(n EmptyNode) bool {
 		if _, known := removable[n.group]; !known {
-			removable[n.group] = liveInstances(n.group) - n.group.Min
+			removable[n.group] = beyondMinimum(n.group)
 		}
 		removable[n.group]--
 		return removable[n.group] < 0
