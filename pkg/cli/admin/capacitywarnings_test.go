@@ -1,7 +1,12 @@
 package admin
 
 import (
+	"fmt"
 	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -30,6 +35,28 @@ func TestCapacityWarnings(t *testing.T) {
 		got := strings.Join(capacityWarnings(t.Context(), api, provider, c, nil, team.queue()), "\n")
 		if !strings.Contains(got, want) || want == "" && got != "" {
 			t.Errorf("with %d GPUs, got %q, want %q", gpus, got, want)
+		}
+	}
+}
+
+func TestEKSInitReadsOnlyTheNamedCluster(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "{}") }))
+	defer server.Close()
+	for name, want := range map[string]bool{
+		"arn:aws:eks:us-east-1:111122223333:cluster/ray":       true,
+		"ray.us-east-1.eksctl.io":                              true,
+		"arn:aws:eks:eu-west-1:111122223333:cluster/ray":       false,
+		"arn:aws:eks:us-east-1:111122223333:cluster/other-ray": false,
+	} {
+		path := filepath.Join(t.TempDir(), "kubeconfig")
+		text := fmt.Sprintf("current-context: c\ncontexts: [{name: c, context: {cluster: %[1]q}}]\n"+
+			"clusters: [{name: %[1]q, cluster: {server: %q}}]", name, server.URL)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv("KUBECONFIG", path)
+		if _, err := (eksInit{cluster: "ray"}).connectToCluster(t.Context(), "us-east-1"); (err == nil) != want {
+			t.Errorf("%s: got the error %v", name, err)
 		}
 	}
 }
