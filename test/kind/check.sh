@@ -45,8 +45,8 @@ status=$(capmgr status) || fail 'capmgr status does not reach the manager'
 [[ $status == *'Started train on 4 GPUs'* ]] || fail "capmgr status does not show the RayCluster: $status"
 pass 'capmgr status reaches the manager through the API server'
 
-# The exit status is not 0 after a warning.
-report=$(capmgr doctor) || true
+# The exit status is not 0 after a warning. Without a region, doctor leaves the developer's own AWS account alone.
+report=$(AWS_REGION='' AWS_DEFAULT_REGION='' AWS_PROFILE='' AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null capmgr doctor) || true
 echo "$report"
 grep --quiet '^ok  *manager' <<<"$report" || fail 'capmgr doctor does not find the manager'
 ! grep --quiet '^error' <<<"$report" || fail 'capmgr doctor reports an error'
