@@ -3,6 +3,10 @@ package memory
 import (
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -20,5 +24,21 @@ func TestOnlyPodsThatLeaveCountAsLost(t *testing.T) {
 	r.setRecentPreemptions(g, takeover.Add(preemptionReportPeriod).Before)
 	if g.LostPods.Other != "" || hasSavedContent(&r) {
 		t.Errorf("after its expiry, got %+v and the saved %+v", g.LostPods, r)
+	}
+}
+
+// The Job controller backs off before it replaces evicted pods. A Job without pods has no gang, and so loses its record.
+func TestGroundOfPreemptionOutlastsAGapWithoutPods(t *testing.T) {
+	m, urgent := Open(Memory{}, &v1alpha1.Config{}), snapshot.ObjectRef{Kind: "Pod", Namespace: "ml", Name: "urgent"}
+	pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{UID: "job", Controller: new(true)}}}}
+	g := &snapshot.Gang{Kind: "Job", Name: "batch", UID: "job", Members: []*snapshot.Pod{{Object: pod, Created: takeover}}}
+	g.ID, g.LastStatus = g.Ref().GangID(), `{"preemptedFor": "pod/ml/urgent"}`
+	m.addDisplacements([]snapshot.Displacement{{Victim: g.Ref(), Beneficiary: urgent, At: takeover, Ground: snapshot.LowerPriority}})
+	m.RecordPreempted(g.ID, g, urgent, takeover)
+	m.ForgetGang(g.ID)
+
+	m.CompleteGang(g, nil, &snapshot.Snapshot{Now: takeover}, takeover.Before)
+	if g.LostPods.Other != g.PreemptedFor || g.LostPods.Ground != snapshot.LowerPriority {
+		t.Errorf("it was preempted for %q, and is told %+v", g.PreemptedFor, g.LostPods)
 	}
 }

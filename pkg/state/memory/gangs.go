@@ -205,16 +205,19 @@ func (m *Memory) CompleteGang(g, before *snapshot.Gang, s *snapshot.Snapshot, is
 			r.ResumedAt = time.Time{}
 		}
 		if r.Restarts == 0 {
-			r.Restarts = m.StoppedControllers.inheritedRestarts(g)
+			r.Restarts = m.StoppedControllers.inheritedBy(g).Restarts
 		}
 		if r.Interruptions == 0 {
-			r.Interruptions = m.InterruptedControllers.inheritedRestarts(g)
+			r.Interruptions = m.InterruptedControllers.inheritedBy(g).Restarts
 		}
 		g.StartBackoffUntil, g.StartFailure = r.StartBackoff.Until, r.StartBackoff.Failure
 		g.Ray.ResumedAt, g.Interruptions = r.ResumedAt, r.Interruptions
 		g.AwaitedVolumes, g.VolumeProblem = r.volumes.claims, r.volumes.problem
 		g.HasReservation, g.Restarts = r.Reserved, r.Restarts
 		r.setPreemptedFor(g)
+		if g.PreemptedFor != "" && r.LostPods.Other == "" {
+			r.LostPods = m.StoppedControllers.inheritedBy(g).Cause
+		}
 		r.setRecentPreemptions(g, isBefore)
 		r.observeAdmission(g, before, m.defaultQueuesOf(g, s), s.Now)
 		r.setRayProgram(g, s.Now, isBefore)

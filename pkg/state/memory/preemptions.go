@@ -68,7 +68,7 @@ func (m *Memory) RecordPreempted(id snapshot.GangID, g *snapshot.Gang, beneficia
 	m.UpdateGang(id, func(r *Gang) {
 		if r.PreemptedFor == "" {
 			r.Restarts++
-			m.StoppedControllers.add(g, r.Restarts, at)
+			m.StoppedControllers.add(g, stoppedPods{At: at, Restarts: r.Restarts, Cause: r.LostPods})
 		}
 		r.PreemptedFor = beneficiary.String()
 	})
@@ -119,32 +119,35 @@ type stoppedControllers map[types.UID]stoppedPods
 type stoppedPods struct {
 	At       time.Time `json:"at"`
 	Restarts int       `json:"restarts"`
+	// Cause is set after a preemption. A Job loses its own record while its controller backs off and it has no pods.
+	Cause snapshot.RecentPreemption `json:"cause,omitzero"`
 }
 
 // add records that a gang was stopped. The gang may be nil.
-func (s stoppedControllers) add(g *snapshot.Gang, restarts int, at time.Time) {
-	maps.DeleteFunc(s, func(_ types.UID, p stoppedPods) bool { return at.Sub(p.At) > replacementTimeout })
+func (s stoppedControllers) add(g *snapshot.Gang, stopped stoppedPods) {
+	maps.DeleteFunc(s, func(_ types.UID, p stoppedPods) bool { return stopped.At.Sub(p.At) > replacementTimeout })
 	if g == nil || len(g.Members) == 0 {
 		return
 	}
 	if owner := metav1.GetControllerOfNoCopy(g.Members[0].Object); owner != nil {
-		s[owner.UID] = stoppedPods{at.Truncate(time.Second), restarts}
+		stopped.At = stopped.At.Truncate(time.Second)
+		s[owner.UID] = stopped
 	}
 }
 
-// inheritedRestarts returns the restarts of the gang that g replaces, or 0 if it replaces none.
-func (s stoppedControllers) inheritedRestarts(g *snapshot.Gang) int {
+// inheritedBy returns the record of the gang that g replaces, or the zero value if it replaces none.
+func (s stoppedControllers) inheritedBy(g *snapshot.Gang) stoppedPods {
 	if len(s) == 0 || len(g.Members) == 0 {
-		return 0
+		return stoppedPods{}
 	}
 	first := g.Members[0]
 	owner := metav1.GetControllerOfNoCopy(first.Object)
 	if owner == nil {
-		return 0
+		return stoppedPods{}
 	}
 	stopped := s[owner.UID]
 	if after := first.Created.Sub(stopped.At); after < 0 || after > replacementTimeout {
-		return 0
+		return stoppedPods{}
 	}
-	return stopped.Restarts
+	return stopped
 }

@@ -88,7 +88,7 @@ func (m *Memory) countInterruption(n *snapshot.Node, s *snapshot.Snapshot) {
 					r.Interruptions = 0
 				}
 				r.InterruptedAt = s.Now
-				m.InterruptedControllers.add(s.Gang(p.Gang), r.Interruptions, s.Now)
+				m.InterruptedControllers.add(s.Gang(p.Gang), stoppedPods{At: s.Now, Restarts: r.Interruptions})
 			}
 		})
 	}
