@@ -1,14 +1,13 @@
 #!/usr/bin/env bash
-# Builds what deploy/kind needs, and runs a script with a Docker engine. Without Docker, it uses the engine of Debian. If that is not
-# possible either, it says what is missing, and succeeds.
+# Builds what deploy/kind needs, and runs a script with a Docker engine. Without Docker, it uses the engine of Debian.
 #
 #   test/kind/run.sh SCRIPT
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../.."
 
-skip() {
-  echo "skipped    deploy/kind: Docker does not answer, and to run without it, $1"
-  exit 0
+fail() {
+  echo "cannot run deploy/kind: Docker does not answer, and to run without it, $1" >&2
+  exit 1
 }
 
 if docker info >/dev/null 2>&1; then
@@ -16,12 +15,12 @@ if docker info >/dev/null 2>&1; then
   exec "$1"
 fi
 
-[[ $(uname -sm) == 'Linux x86_64' ]] || skip "this must be Linux on amd64, not $(uname -sm)"
-[[ $(id -u) == 0 ]] || skip 'you must be root'
-[[ -w /sys/fs/cgroup/memory ]] || skip 'this machine must have control groups of version 1, which can be written'
-unshare --mount --net --pid --ipc --uts --cgroup --fork --mount-proc true 2>/dev/null || skip 'root must be able to create namespaces'
+[[ $(uname -sm) == 'Linux x86_64' ]] || fail "this must be Linux on amd64, not $(uname -sm)"
+[[ $(id -u) == 0 ]] || fail 'you must be root'
+[[ -w /sys/fs/cgroup/memory ]] || fail 'this machine must have control groups of version 1, which can be written'
+unshare --mount --net --pid --ipc --uts --cgroup --fork --mount-proc true 2>/dev/null || fail 'root must be able to create namespaces'
 for program in debootstrap ip jq setpriv; do
-  command -v "$program" >/dev/null || skip "$program is missing; on Debian: apt-get install debootstrap iproute2 jq util-linux"
+  command -v "$program" >/dev/null || fail "$program is missing; on Debian: apt-get install debootstrap iproute2 jq util-linux"
 done
 make kind tools
 tools/build.sh node | { grep -v ': up to date$' || true; }

@@ -1,22 +1,21 @@
 #!/usr/bin/env bash
-# Tests pkg/cloud/aws with the server of moto, in an environment of its own below _output. Says what is missing, and succeeds,
-# where it cannot be had.
+# Tests pkg/cloud/aws with the server of moto, in an environment of its own below _output.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.."
 . test/conformance/moto/version
 home=$PWD/_output/moto/$moto-$awscli
 
-skip() {
-  echo "skipped    tests with moto: $1"
-  exit 0
+fail() {
+  echo "cannot run the tests with moto: $1" >&2
+  exit 1
 }
 
 if [[ ! -e $home/complete ]]; then
-  command -v python3 >/dev/null || skip 'python3 is missing'
+  command -v python3 >/dev/null || fail 'python3 is missing'
   rm -rf "$home"; mkdir -p "${home%/*}"
-  python3 -m venv "$home" >"$home.log" 2>&1 || skip "python3 makes no virtual environment; see $home.log"
+  python3 -m venv "$home" >"$home.log" 2>&1 || fail "python3 cannot create a virtual environment; see $home.log"
   "$home/bin/pip" install --quiet --disable-pip-version-check "moto[server]==$moto" "awscli==$awscli" >"$home.log" 2>&1 \
-    || skip "pip does not install moto and the AWS CLI; see $home.log"
+    || fail "pip cannot install moto and the AWS CLI; see $home.log"
   touch "$home/complete"
 fi
 # shellcheck disable=SC2086 # TESTFLAGS holds several arguments.

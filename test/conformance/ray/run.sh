@@ -3,8 +3,6 @@
 #
 #   test/conformance/ray/run.sh              checks
 #   test/conformance/ray/run.sh -update      also records what Ray said as vectors of pkg/workload/ray/gcs
-#
-# Says what is missing, and succeeds, where it cannot be had.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.."
 . test/conformance/ray/version
@@ -12,7 +10,7 @@ cd -- "$(dirname -- "${BASH_SOURCE[0]}")/../../.."
 unset RAY_AUTH_TOKEN
 for version in "$ray" newest; do
   [[ $version != newest ]] || export RAY_AUTH_TOKEN=a-token-of-more-than-thirty-two-characters
-  test/conformance/ray/install.sh "$version" || continue
+  test/conformance/ray/install.sh "$version"
   bin=$PWD/_output/ray/$version/bin
   installed=$("$bin/python" -c 'import ray; print(ray.__version__)')
   echo "test       with Ray $installed"
