@@ -118,7 +118,7 @@ func (v nodesView) parts(f frame) []part {
 		{"node-groups", section("h-groups", len(v.groups) > 0, heading("h-groups", "Node groups"), table("", v.groups,
 			column[groupView]{"Node group", "name", groupView.link},
 			textColumn("Instance type", "wide", func(group groupView) string { return group.InstanceType }),
-			textColumn("Zone", "wide", func(group groupView) string { return group.Zone }),
+			textColumn("Zone", "wide", func(group groupView) string { return cmp.Or(group.Zone, "Not fixed") }),
 			number("Nodes", "", func(group groupView) int { return len(group.Cells) }),
 			number("Idle", "", func(group groupView) int { return group.Idle }),
 			number("Booting", "wide", func(group groupView) int { return group.Coming }),
