@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -86,7 +87,7 @@ func (u *uiServer) Start(ctx context.Context) error {
 	}
 	u.reviewer, u.Viewer = reviewer, u.viewer
 	u.access = access.New(ctx, clientset, reviewer.authorizer, u.Log)
-	_, pair, err := LocalCertificate()
+	pair, err := LocalCertificate()
 	if err != nil {
 		return fmt.Errorf("make a certificate for /ui: %w", err)
 	}
@@ -109,14 +110,14 @@ func (u *uiServer) Start(ctx context.Context) error {
 	return nil
 }
 
-// LocalCertificate returns a self-signed certificate for this machine.
-func LocalCertificate() (pem []byte, pair tls.Certificate, err error) {
-	pem, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
-	if err == nil {
-		pair, err = tls.X509KeyPair(pem, key)
+// LocalCertificate returns a self-signed certificate for this machine. It is generated only once, because that takes up to a second.
+var LocalCertificate = sync.OnceValues(func() (tls.Certificate, error) {
+	chain, key, err := cert.GenerateSelfSignedCertKey("localhost", []net.IP{net.IPv4(127, 0, 0, 1)}, nil)
+	if err != nil {
+		return tls.Certificate{}, err
 	}
-	return pem, pair, err
-}
+	return tls.X509KeyPair(chain, key)
+})
 
 // viewer returns what the sender of a request may see.
 func (u *uiServer) viewer(r *http.Request, namespaces []string) (overview.Viewer, error) {

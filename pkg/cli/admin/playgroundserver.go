@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"crypto/subtle"
 	"crypto/tls"
+	"encoding/pem"
 	"fmt"
 	"net"
 	"net/http"
@@ -56,7 +57,7 @@ func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
 	if err != nil {
 		return nil, err
 	}
-	certificate, pair, err := manager.LocalCertificate()
+	pair, err := manager.LocalCertificate()
 	if err != nil {
 		return nil, fmt.Errorf("make a certificate for the playground: %w", err)
 	}
@@ -68,7 +69,7 @@ func (p *playgroundSession) serve(ctx context.Context) (stop func(), _ error) {
 	token, c := rand.Text(), clientcmdapi.NewConfig()
 	c.Clusters[name] = &clientcmdapi.Cluster{
 		Server:                   "https://" + listener.Addr().String(),
-		CertificateAuthorityData: certificate,
+		CertificateAuthorityData: pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: pair.Certificate[0]}),
 	}
 	c.AuthInfos[name] = &clientcmdapi.AuthInfo{Token: token}
 	c.CurrentContext, c.Contexts[name] = name, &clientcmdapi.Context{Cluster: name, AuthInfo: name}
