@@ -95,6 +95,8 @@ type playgroundSession struct {
 
 	out  io.Writer
 	page web.Server
+	// wallClock limits the time that the search for advice may take.
+	wallClock func() time.Time
 	// address is set once the playground is served.
 	address playgroundAddress
 	// isExample is true if the cluster is the built-in example, which comes with a simulated history.
@@ -116,7 +118,7 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	if err != nil {
 		return nil, err
 	}
-	p := &playgroundSession{playgroundOptions: o, out: out, isExample: o.hasPast()}
+	p := &playgroundSession{playgroundOptions: o, out: out, wallClock: time.Now, isExample: o.hasPast()}
 	if p.isExample {
 		start.Time = exampleBegins
 	}
@@ -139,13 +141,16 @@ func newPlayground(ctx context.Context, o playgroundOptions, out io.Writer) (*pl
 	if err := p.reload(); err != nil {
 		return nil, err
 	}
-	limited, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	return p, p.advance(limited, 0) // This gives the first page its start times and its ledger.
+	return p, nil
 }
 
 // run serves the playground until ctx is done. page is the ui command, which connects to the playground like any other client.
 func (p *playgroundSession) run(ctx context.Context, page *cobra.Command) error {
+	limited, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	if err := p.advance(limited, 0); err != nil { // This gives the first page its start times and its ledger.
+		return err
+	}
 	stop, err := p.serve(ctx)
 	if err != nil {
 		return err

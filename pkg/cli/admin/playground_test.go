@@ -52,6 +52,11 @@ func openPlayground(t *testing.T, o playgroundOptions) testPlayground {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// With time limits, the forecasts and the advice would depend on the speed of the machine.
+	p.wallClock = func() time.Time { return exampleOpens }
+	if err := p.advance(t.Context(), 0); err != nil {
+		t.Fatal(err)
+	}
 	stop, err := p.serve(t.Context())
 	if err != nil {
 		t.Fatal(err)

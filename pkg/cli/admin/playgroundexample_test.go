@@ -205,7 +205,7 @@ func TestTeamsKeepTheirColors(t *testing.T) {
 func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 	p := startExample(t)
 	const page, budget = "/ui/workloads/default/raycluster/tune", "Raise the budget of queue research"
-	for text, began := "", time.Now(); !strings.Contains(text, budget) && time.Since(began) < time.Minute; time.Sleep(50 * time.Millisecond) {
+	for text, began := "", time.Now(); !strings.Contains(text, budget) && time.Since(began) < 10*time.Minute; time.Sleep(50 * time.Millisecond) {
 		_, text = p.request(http.MethodGet, page)
 	}
 	p.pass(10 * time.Minute)

@@ -41,7 +41,7 @@ func (p *playgroundSession) setUpPage() {
 		s := p.state()
 		a := advisor.Advisor{
 			Config:   s.Config,
-			Now:      time.Now,
+			Now:      p.wallClock,
 			Snapshot: func(time.Time) *simulate.ClusterSnapshot { return s },
 		}
 		return a.Advise(ctx, in, gang)

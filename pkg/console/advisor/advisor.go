@@ -4,7 +4,6 @@ package advisor
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -23,7 +22,8 @@ import (
 type Advisor struct {
 	Config   *v1alpha1.Config
 	Snapshot func(now time.Time) *simulate.ClusterSnapshot
-	Now      func() time.Time
+	// Now also measures how long the simulations take.
+	Now func() time.Time
 }
 
 const (
@@ -39,20 +39,19 @@ const (
 // other workloads least come first, and among equals the ones with the earliest start.
 // When ctx is done, it returns what it has found so far.
 func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.GangID) ([]overview.Change, error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Duration(float64(maxAdviceTime)/advisorShare))
-	defer cancel()
+	deadline := a.Now().Add(time.Duration(float64(maxAdviceTime) / advisorShare))
 	s := a.Snapshot(a.Now())
-	before, err := a.simulate(ctx, s, candidate{}, id)
+	before, err := a.simulate(ctx, deadline, s, candidate{}, id)
 	if err != nil {
 		return nil, err
 	}
 	none := before.change(id)
 	var changes []overview.Change
 	try := func(c candidate) (helps bool, err error) {
-		if errors.Is(ctx.Err(), context.Canceled) {
+		if ctx.Err() != nil {
 			return false, nil
 		}
-		after, err := a.simulate(ctx, s, c, id)
+		after, err := a.simulate(ctx, deadline, s, c, id)
 		change := after.change(id)
 		if err != nil || change.Start.IsZero() || !none.Start.IsZero() && none.Start.Sub(change.Start) < minGain {
 			return false, err
@@ -115,9 +114,11 @@ func (o *outcome) observe(p *plan.Plan, id snapshot.GangID) {
 	}
 }
 
-// simulate runs a cluster with a change until nothing more is known to happen, or ctx is done. It pauses after each step to stay within
-// advisorShare.
-func (a *Advisor) simulate(ctx context.Context, s *simulate.ClusterSnapshot, c candidate, id snapshot.GangID) (out outcome, err error) {
+// simulate runs a cluster with a change until nothing more is known to happen, the deadline has passed, or ctx is done. It pauses after
+// each step to stay within advisorShare.
+func (a *Advisor) simulate(
+	ctx context.Context, deadline time.Time, s *simulate.ClusterSnapshot, c candidate, id snapshot.GangID,
+) (out outcome, err error) {
 	began := a.Now()
 	w, err := c.world(s, a.Config)
 	if err != nil {
@@ -134,7 +135,8 @@ func (a *Advisor) simulate(ctx context.Context, s *simulate.ClusterSnapshot, c c
 			after := w.Snapshot()
 			out.hourly = overview.HourlyCharge(billing.NewTariff(after), after.Gang(id))
 		}
-		if !clock.Sleep(ctx, time.Duration(float64(a.Now().Sub(began))*(1/advisorShare-1))) {
+		pause := time.Duration(float64(a.Now().Sub(began)) * (1/advisorShare - 1))
+		if a.Now().Add(pause).After(deadline) || !clock.Sleep(ctx, pause) {
 			break // What is not known by now stays unknown.
 		}
 		began = a.Now()

@@ -54,7 +54,11 @@ func TestAdvise(t *testing.T) {
 	}
 	w.Restart()
 	state := w.ClusterSnapshot()
-	a := &Advisor{Config: backlog.Config, Now: time.Now, Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state }}
+	a := &Advisor{
+		Config:   backlog.Config,
+		Now:      func() time.Time { return state.Time },
+		Snapshot: func(time.Time) *simulate.ClusterSnapshot { return state },
+	}
 	in := overview.Input{Now: w.Now, Snapshot: w.Snapshot(), Plan: w.Decide(), History: &overview.History{}}
 	var id snapshot.GangID
 	for _, g := range in.Snapshot.Gangs {
@@ -82,6 +86,13 @@ func TestAdvise(t *testing.T) {
 	more := byName["Let node group g5-xlarge grow to 2 nodes"]
 	if !strings.Contains(more.Where.String(), "maxNodes") || more.Start.Sub(w.Now) < time.Hour && more.Harm == overview.Harmless {
 		t.Errorf("with more nodes, got %+v among %+v", more, changes)
+	}
+
+	// Both changes need nodes to boot, and a simulation that has run out of time does not get that far.
+	now := state.Time
+	a.Now = func() time.Time { now = now.Add(time.Hour); return now }
+	if changes, err := a.Advise(t.Context(), in, id); err != nil || len(changes) != 1 {
+		t.Errorf("after the time limit, got %+v and the error %v", changes, err)
 	}
 }
 
