@@ -113,7 +113,9 @@ func (c *churn) reference() time.Duration {
 
 // sizes returns the lengths of what lives as long as the process.
 func (c *churn) sizes() map[string]int {
-	saved, err := c.manager.cache.SavedState(c.Now).Encode()
+	state := c.manager.cache.SavedState(c.Now)
+	state.Series = nil // These take months to reach their bound, which is checked separately.
+	saved, err := state.Encode()
 	c.check(err)
 	sizes := map[string]int{"goroutines": runtime.NumGoroutine(), "KiB of saved state": len(saved) >> 10}
 	parts := map[string]any{
