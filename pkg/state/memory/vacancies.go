@@ -48,6 +48,10 @@ func (all vacancies) observe(s, previous *snapshot.Snapshot) {
 	tariff := billing.NewTariff(previous)
 	open := func(g *snapshot.Gang) {
 		next := s.Gang(g.ID)
+		if isWorkloadDeleted(g, next) {
+			delete(all, g.ReplacedBy())
+			return
+		}
 		restarts := restartsAfterLoss(g, next, s)
 		for _, p := range runningOnlyIn(g, next) {
 			v, isKnown := all[g.ReplacedBy()]
@@ -83,6 +87,15 @@ func (all vacancies) fill(workload string, pods int) {
 	if all[workload] = v; v.Pods <= 0 {
 		delete(all, workload)
 	}
+}
+
+// isWorkloadDeleted reports whether the object that would replace the pods of a gang is known to be deleted. next is the gang afterwards,
+// or nil. Only a Ray workload keeps its gang while it has no pods, so the absence of any other gang proves nothing.
+func isWorkloadDeleted(g, next *snapshot.Gang) bool {
+	if next == nil {
+		return g.Kind == "RayCluster" || g.Kind == "RayJob"
+	}
+	return next.Deleted && next.ReplacedBy() == next.UID
 }
 
 // restartsAfterLoss reports whether a gang stops as a whole because it loses some of its pods. next is the gang afterwards, or nil.
