@@ -47,9 +47,12 @@ func testTraining(t *testing.T, s stage) {
 	cluster := job.Status.RayClusterName
 	awaitEnd := s.disturb(t)
 	s.awaitJob(t, job, "the suspension", func() bool { return job.Status.RayClusterName != cluster })
-	// Ray may not have recorded the newest checkpoint yet, and the workers may save another one while they terminate.
+	// Ray may not have recorded the newest checkpoint yet. After a warning, when each step is saved, that holds for three of them: the
+	// controller of Ray Train is handling one, the worker's queue has room for one, and the worker waits with the third.
+	// The workers may also save another checkpoint while they terminate.
 	before := s.checkpoints()
-	saved, steps := before[len(before)-2].Step, before[len(before)-1].Step+15
+	newest := before[len(before)-1].Step
+	saved, steps := min(before[len(before)-2].Step, newest-3), newest+15
 	s.write(t, "steps", steps)
 	awaitEnd()
 
