@@ -11,6 +11,8 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	v1 "k8s.io/autoscaler/cluster-autoscaler/apis/provisioningrequest/autoscaling.x-k8s.io/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -182,6 +184,7 @@ func (b *autoscalerEnv) runsOneOfTwoGangs(t *testing.T) {
 	// Cluster Autoscaler refuses the second request. If it processed that one first, the nodes went to the older
 	// request, and the second gang waits until the provisionTimeout.
 	b.waitForReason(t, pool, waiting, time.Minute, plan.CapacityUnavailable, plan.WaitingForNodes)
+	b.waitForAnswers(t, pool)
 	nodes := b.nodeNames(t, pool)
 	if len(nodes) != 3 {
 		t.Errorf("%d nodes for a gang of 3 and one that does not fit", len(nodes))
@@ -191,6 +194,20 @@ func (b *autoscalerEnv) runsOneOfTwoGangs(t *testing.T) {
 	if after := b.nodeNames(t, pool); !slices.Equal(after, nodes) {
 		t.Errorf("the second gang has the nodes %v, want those of the first, %v", after, nodes)
 	}
+}
+
+// waitForAnswers waits until Cluster Autoscaler has granted or refused all ProvisioningRequests of a namespace. If it first saw a request
+// while a gang is being deleted, it would count on the free nodes and add the rest.
+func (b *autoscalerEnv) waitForAnswers(t *testing.T, namespace string) {
+	t.Helper()
+	isOpen := func(r v1.ProvisioningRequest) bool {
+		return meta.FindStatusCondition(r.Status.Conditions, v1.Provisioned) == nil
+	}
+	eventually(t, time.Minute, "the answers of Cluster Autoscaler", func(ctx context.Context) (bool, string, error) {
+		requests := &v1.ProvisioningRequestList{}
+		err := b.direct.List(ctx, requests, client.InNamespace(namespace))
+		return err == nil && !slices.ContainsFunc(requests.Items, isOpen), fmt.Sprint(requests.Items), err
+	})
 }
 
 // nodeNames returns the sorted names of the nodes of a node group.
