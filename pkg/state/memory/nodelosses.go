@@ -13,6 +13,8 @@ type NodeLoss struct {
 	// Until is when the loss is forgotten, unless the workload awaits its restart or has pending pods at that time.
 	Until      time.Time  `json:"until"`
 	Successors successors `json:"successors,omitzero"`
+	// assumed counts the successors whose binds are not confirmed yet.
+	assumed int `unsaved:"a new leader sees only confirmed binds"`
 }
 
 const (
@@ -46,7 +48,9 @@ func (all nodeLosses) AddTo(s, previous *snapshot.Snapshot) {
 	}
 	s.LostPods = make(map[string]int, len(all))
 	for workload, loss := range all {
-		s.LostPods[workload] = loss.Pods
+		if loss.Pods > loss.assumed {
+			s.LostPods[workload] = loss.Pods - loss.assumed
+		}
 	}
 }
 
@@ -55,18 +59,28 @@ func (all nodeLosses) observe(s, previous *snapshot.Snapshot) {
 	snapshot.Diff(previous.Gangs, s.Gangs, func(g *snapshot.Gang) string { return string(g.ID) },
 		func(g *snapshot.Gang) { before = append(before, g) }, func(g *snapshot.Gang) { after = append(after, g) })
 	for _, g := range before {
-		for _, p := range runningOnlyIn(g, s.Gang(g.ID)) {
+		all.assume(g, -1)
+		for _, p := range confirmedOnlyIn(g, s.Gang(g.ID)) {
 			loss, isKnown := all[g.ReplacedBy()]
 			hasRoom := isKnown || len(all) < maxNodeLosses
 			if hasRoom && isGoing(s.Node(p.Node)) {
-				all[g.ReplacedBy()] = NodeLoss{loss.Pods + 1, s.Now.Add(nodeLossRetention), successors{Since: s.Now}}
+				all[g.ReplacedBy()] = NodeLoss{loss.Pods + 1, s.Now.Add(nodeLossRetention), successors{Since: s.Now}, loss.assumed}
 			}
 		}
 	}
 	for _, g := range after {
 		if _, isKnown := all[g.ReplacedBy()]; isKnown {
-			all.fill(g.ReplacedBy(), len(runningOnlyIn(g, previous.Gang(g.ID))))
+			all.assume(g, 1)
+			all.fill(g.ReplacedBy(), len(confirmedOnlyIn(g, previous.Gang(g.ID))))
 		}
+	}
+}
+
+// assume adds the assumed pods of a gang to its workload, or subtracts them if sign is -1.
+func (all nodeLosses) assume(g *snapshot.Gang, sign int) {
+	if loss, isKnown := all[g.ReplacedBy()]; isKnown {
+		loss.assumed = max(0, loss.assumed+sign*assumedPods(g))
+		all[g.ReplacedBy()] = loss
 	}
 }
 
@@ -97,8 +111,11 @@ func (all nodeLosses) expire(s *snapshot.Snapshot) {
 }
 
 // runningOnlyIn returns the pods that run in one version of a gang, and not in another one, which may be nil.
-func runningOnlyIn(g, other *snapshot.Gang) (pods []*snapshot.Pod) {
-	runs := func(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }
+func runningOnlyIn(g, other *snapshot.Gang) []*snapshot.Pod { return onlyIn(g, other, isRunning) }
+
+func isRunning(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }
+
+func onlyIn(g, other *snapshot.Gang, runs func(*snapshot.Pod) bool) (pods []*snapshot.Pod) {
 	runsInOther := map[string]bool{}
 	if other != nil {
 		for _, p := range other.Members {

@@ -21,7 +21,7 @@ func unseenSuccessors(s *snapshot.Snapshot, counted func(workload string) succes
 		if since.IsZero() {
 			continue
 		}
-		for _, p := range runningOnlyIn(g, nil) {
+		for _, p := range confirmedOnlyIn(g, nil) {
 			if p.Started.After(since) {
 				unseen[g.ReplacedBy()]++
 			}
@@ -31,4 +31,15 @@ func unseenSuccessors(s *snapshot.Snapshot, counted func(workload string) succes
 		unseen[workload] = max(0, started-counted(workload).Seen)
 	}
 	return unseen
+}
+
+// confirmedOnlyIn is like runningOnlyIn, but ignores the binds that the API server has not confirmed. Otherwise, a refused bind would look
+// like a lost pod, and excuse a workload that has never run from the limits.
+func confirmedOnlyIn(g, other *snapshot.Gang) []*snapshot.Pod {
+	return onlyIn(g, other, func(p *snapshot.Pod) bool { return isRunning(p) && p.IsBound() })
+}
+
+// assumedPods counts the pods of a gang whose binds are not confirmed yet.
+func assumedPods(g *snapshot.Gang) int {
+	return len(onlyIn(g, nil, func(p *snapshot.Pod) bool { return isRunning(p) && !p.IsBound() }))
 }

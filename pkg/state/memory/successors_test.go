@@ -4,6 +4,8 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -16,7 +18,9 @@ func TestSuccessorsAreCountedOnceAcrossACrash(t *testing.T) {
 		g := &snapshot.Gang{ID: "g", Kind: "RayCluster"}
 		for node, starts := range map[string][]int{"old": onOld, "new": onNew} {
 			for _, start := range starts {
-				g.Members = append(g.Members, &snapshot.Pod{UID: clock(start).String(), Node: node, Started: clock(start)})
+				p := podOn(clock(start).String(), node, node)
+				p.Started = clock(start)
+				g.Members = append(g.Members, p)
 			}
 		}
 		return &snapshot.Snapshot{
@@ -40,5 +44,42 @@ func TestSuccessorsAreCountedOnceAcrossACrash(t *testing.T) {
 				t.Errorf("with %d running pods, %d may exceed the limits and %d the budget, want %d", len(running), vacant, lost, want)
 			}
 		}
+	}
+}
+
+// podOn returns a pod that the cache has on one node, and the API server on another. Each may be empty.
+func podOn(uid, assumed, confirmed string) *snapshot.Pod {
+	return &snapshot.Pod{UID: uid, Node: assumed, Object: &corev1.Pod{Spec: corev1.PodSpec{NodeName: confirmed}}}
+}
+
+func TestRefusedBindNeitherGrantsNorEndsAnExemption(t *testing.T) {
+	m := Open(Memory{}, &v1alpha1.Config{})
+	var previous *snapshot.Snapshot
+	for _, step := range []struct {
+		name   string
+		pod    *snapshot.Pod
+		exempt int
+	}{
+		{"first bind", podOn("first", "old", ""), 0},
+		{"first bind is refused", podOn("first", "", ""), 0},
+		{"first pod runs", podOn("first", "old", "old"), 0},
+		{"first pod is lost", podOn("successor", "", ""), 1},
+		{"second bind", podOn("successor", "new", ""), 0},
+		{"second bind is refused", podOn("successor", "", ""), 1},
+		{"third bind", podOn("successor", "new", ""), 0},
+		{"successor runs", podOn("successor", "new", "new"), 0},
+	} {
+		s := &snapshot.Snapshot{
+			Now:    takeover,
+			Gangs:  []*snapshot.Gang{{ID: "g", UID: "g", Kind: "RayCluster", Members: []*snapshot.Pod{step.pod}}},
+			Nodes:  []*snapshot.Node{{Name: "new"}, {Name: "old", Cordoned: true}},
+			Limits: snapshot.ClusterLimits{MaxMonthlyCost: new(snapshot.Dollars(1))},
+		}
+		m.AddVacancies(s, previous)
+		m.NodeLosses.AddTo(s, previous)
+		if vacant, lost := s.Vacancies["g"].Pods, s.LostPods["g"]; vacant != step.exempt || lost != step.exempt {
+			t.Errorf("%s: %d pods may exceed the limits and %d the budget, want %d", step.name, vacant, lost, step.exempt)
+		}
+		previous = s
 	}
 }

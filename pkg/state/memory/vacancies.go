@@ -14,6 +14,8 @@ type Vacancy struct {
 	// Until is when it is forgotten, unless the workload awaits its restart or has pending or terminating pods at that time.
 	Until      time.Time  `json:"until"`
 	Successors successors `json:"successors,omitzero"`
+	// assumed counts the successors whose binds are not confirmed yet.
+	assumed int `unsaved:"a new leader sees only confirmed binds"`
 }
 
 // replicaRetention is short, because a replica that was deleted may also mean that its service has shrunk.
@@ -35,10 +37,13 @@ func (m *Memory) AddVacancies(s, previous *snapshot.Snapshot) {
 		}
 	}
 	for workload, v := range all {
+		if v.assumed >= v.Pods {
+			continue
+		}
 		if s.Vacancies == nil {
 			s.Vacancies = make(map[string]snapshot.Vacancy, len(all))
 		}
-		s.Vacancies[workload] = v.Vacancy
+		s.Vacancies[workload] = v.Without(v.assumed)
 	}
 	inheritQueues(s)
 }
@@ -52,8 +57,9 @@ func (all vacancies) observe(s, previous *snapshot.Snapshot) {
 			delete(all, g.ReplacedBy())
 			return
 		}
+		all.assume(g, -1)
 		restarts := restartsAfterLoss(g, next, s)
-		for _, p := range runningOnlyIn(g, next) {
+		for _, p := range confirmedOnlyIn(g, next) {
 			v, isKnown := all[g.ReplacedBy()]
 			retention, n := retentionOf(g, next, restarts || isGoing(s.Node(p.Node))), previous.Node(p.Node)
 			isHelper := p.Request.MilliGPU == 0 && slices.ContainsFunc(g.Members, func(o *snapshot.Pod) bool { return o.Request.MilliGPU > 0 }) // A head would lower the mean cost of the lost workers.
@@ -75,8 +81,17 @@ func (all vacancies) observe(s, previous *snapshot.Snapshot) {
 		open, func(g *snapshot.Gang) { changed = append(changed, g) })
 	for _, g := range changed {
 		if _, isKnown := all[g.ReplacedBy()]; isKnown {
-			all.fill(g.ReplacedBy(), len(runningOnlyIn(g, previous.Gang(g.ID))))
+			all.assume(g, 1)
+			all.fill(g.ReplacedBy(), len(confirmedOnlyIn(g, previous.Gang(g.ID))))
 		}
+	}
+}
+
+// assume adds the assumed pods of a gang to its workload, or subtracts them if sign is -1.
+func (all vacancies) assume(g *snapshot.Gang, sign int) {
+	if v, isKnown := all[g.ReplacedBy()]; isKnown {
+		v.assumed = max(0, v.assumed+sign*assumedPods(g))
+		all[g.ReplacedBy()] = v
 	}
 }
 
