@@ -4,6 +4,7 @@ package advisor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -48,7 +49,7 @@ func (a *Advisor) Advise(ctx context.Context, in overview.Input, id snapshot.Gan
 	none := before.change(id)
 	var changes []overview.Change
 	try := func(c candidate) (helps bool, err error) {
-		if ctx.Err() != nil {
+		if errors.Is(ctx.Err(), context.Canceled) {
 			return false, nil
 		}
 		after, err := a.simulate(ctx, deadline, s, c, id)
