@@ -65,9 +65,9 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g",
 				r.Name, g.name, q, used, needed, gpu.Limit)})
 		}
-		if used := w.use(q, g.uid, true); g.nonPreemptible && gpu.Quota >= 0 && float64(used+g.gpus) > gpu.Quota*1000 {
+		if used := w.use(q, g.uid, true); g.nonPreemptible && gpu.Quota >= 0 && float64(used+needed) > gpu.Quota*1000 {
 			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g",
-				r.Name, g.name, q, used, g.gpus, gpu.Quota)
+				r.Name, g.name, q, used, needed, gpu.Quota)
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
 	}
 }
 
-// replacesLostPods reports whether a gang buys no more GPUs than it has lost with nodes. The limits of its queue do not apply then.
+// replacesLostPods reports whether a gang buys no more GPUs than it has lost. The limits of its queue do not apply then.
 func (w *world) replacesLostPods(next *v1alpha1.CapacityRequest) bool {
 	g := w.gangOf(next.Spec.Gang.UID)
 	if g == nil || w.lostGPUs[g.name] == 0 {

@@ -199,7 +199,7 @@ const podGrace = 10 * time.Second
 func (w *world) collectGarbage() {
 	for _, p := range w.pods.list() {
 		deleted := p.Spec.NodeName != "" && w.nodes.get("/"+p.Spec.NodeName) == nil
-		if deleted {
+		if deleted && !w.hanging[p.UID] { // A pod that hangs has been counted already.
 			w.lostGPUs[gangNameOf(p)] += gpusOf(p)
 		}
 		if deleted || p.DeletionTimestamp != nil &&
