@@ -83,8 +83,8 @@ func (w *state) advertise(i *instance) {
 		func(now time.Time) { i.GPUAt = &now })
 }
 
-// step runs a node operation in the background, after the instance's earlier ones, and notes when it
-// succeeded. Without Kubernetes the operation takes no time.
+// step runs a node operation in the background, after the instance's earlier ones. If it succeeds, step notes when it began, because a
+// watch can show the result before the response arrives. Without Kubernetes the operation takes no time.
 func (w *state) step(
 	ctx context.Context, i *instance, what string,
 	run func(context.Context, Nodes, Instance) error, done func(time.Time),
@@ -101,11 +101,12 @@ func (w *state) step(
 		if previous != nil {
 			<-previous
 		}
+		began := w.clock.Now()
 		if err := run(ctx, w.nodes, view); err != nil {
 			w.log.Info("Node step ended without success",
 				"step", what, "node", view.NodeName, "instance", view.ID, "error", err)
 			return
 		}
-		w.locked(func() { done(w.clock.Now()) })
+		w.locked(func() { done(began) })
 	})
 }
