@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -109,7 +110,7 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 		if s := w.config.Queues[q].Scaling; s != nil {
 			bounded = bounded || len(s.MaxNodes) > 0 ||
 				s.MaxGPUs != nil && (g.gpus == 0 ||
-					w.use(q, g.uid, false)+(g.gpus+999)/1000*1000+w.maxSurplusGPUs() > int64(*s.MaxGPUs)*1000)
+					max(w.use(q, g.uid, false), w.occupiedGPUs(q))+(g.gpus+999)/1000*1000+w.maxSurplusGPUs() > int64(*s.MaxGPUs)*1000)
 		}
 	}
 	fits := false
@@ -131,6 +132,18 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 		return ""
 	}
 	return fmt.Sprintf("%s has %v of %v pods, but its status is %s: %s", g.name, g.bound, g.min, v.Reason, v.Message)
+}
+
+// occupiedGPUs returns the GPUs, in thousandths, of the purchased nodes on which a queue has pods. Their unused GPUs may count against its
+// scaling limits too.
+func (w *world) occupiedGPUs(queue string) (milliGPU int64) {
+	isOfQueue := func(p *corev1.Pod) bool { return !terminated(p) && queueOf(p) != "" && w.isBelow(queueOf(p), queue) }
+	for _, n := range w.nodes.list() {
+		if g, _ := w.groupOf(n.Name); g != nil && slices.ContainsFunc(w.podsOn(n.Name), isOfQueue) {
+			milliGPU += g.shape.GPUs * 1000
+		}
+	}
+	return milliGPU
 }
 
 // maxSurplusGPUs returns how many GPUs a purchase can have beyond the requested ones, in thousandths, because nodes are
