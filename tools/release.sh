@@ -35,7 +35,7 @@ if [[ ${2:-} == --check ]]; then
 fi
 
 platforms=${PLATFORMS:-linux/amd64 linux/arm64 darwin/amd64 darwin/arm64}
-export GOWORK=off GOFLAGS=-buildvcs=false
+export GOWORK=off GOFLAGS='-buildvcs=false -gcflags=all=-dwarf=false'
 out=$PWD/_output/release
 rm -rf "$out"
 mkdir -p "$out"

@@ -50,7 +50,8 @@ func TestGoInstall(t *testing.T) {
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://" + repository + ".insteadOf",
 		"GIT_CONFIG_VALUE_0=https://" + module,
 		"GOPRIVATE=" + module, "GOPROXY=file://" + downloads + "," + proxies, "GOSUMDB=off", "GOWORK=off",
-		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir, "GOFLAGS=-modcacherw -trimpath", "CGO_ENABLED=0",
+		"GOMODCACHE=" + filepath.Join(dir, "modules"), "GOBIN=" + dir, "CGO_ENABLED=0",
+		"GOFLAGS=-modcacherw -trimpath " + os.Getenv("GOFLAGS"),
 	}, "go", "install", "-ldflags=-s -w", module+"/cmd/capmgr@"+commit, module+"/cmd/kubectl-capmgr@"+commit)
 	for _, program := range []string{"capmgr", "kubectl-capmgr"} {
 		if out := run(nil, filepath.Join(dir, program), "version"); !strings.Contains(out, commit[:12]) {

@@ -104,7 +104,7 @@ func buildRelease(t *testing.T, dir string) (program string) {
 	t.Helper()
 	defer takeProcessor()()
 	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-trimpath", "-ldflags=-s -w", "./cmd/capmgr")
-	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false")
+	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("build %s: %v\n%s", releases.Last, err, out)
 	}
