@@ -1,4 +1,5 @@
-// Helm, which renders and installs the chart in tests.
+// Helm, which renders and installs the chart in tests. With the same versions of client-go and its dependencies as capmgr, it shares
+// their compiled packages.
 module github.com/capmgr/capmgr/tools/helm
 
 go 1.26.0
@@ -100,7 +101,7 @@ require (
 	golang.org/x/term v0.47.0 // indirect
 	golang.org/x/text v0.43.0 // indirect
 	golang.org/x/time v0.15.0 // indirect
-	google.golang.org/protobuf v1.36.12 // indirect
+	google.golang.org/protobuf v1.36.12-0.20260120151049-f2248ac996af // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	helm.sh/helm/v4 v4.3.0 // indirect
