@@ -14,6 +14,7 @@ jobs:
       matrix:
         include:
           - run: make bench
+          - run: make bench-money
           - run: make bench-short
           - run: make bench-soak DAYS=92
           - run: make demo KEEP=1 && make demo-down
@@ -22,6 +23,7 @@ jobs:
           - run: make test-autoscalers
           - run: make test-first-day
           - run: make test-fuzz
+          - run: make test-generated
           - run: make test-karpenter
           - run: sudo env "PATH=$PATH" make test-karpenter-aws
           - run: make test-kind
@@ -41,6 +43,7 @@ jobs:
           - run: make test-simulation
           - run: make test-simulation SEEDS=200 CGO_ENABLED=1 TESTFLAGS=-race
           - run: make test-upstream
+          - run: make test-week
           - run: make verify-tidy
     runs-on: ubuntu-latest
     timeout-minutes: 360
