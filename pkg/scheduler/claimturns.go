@@ -122,9 +122,7 @@ func (tu *turns) satisfyItem(c claim, item *queue.Item) bool {
 	var result facts.Result
 	if tu.rules.isPermitted(item) {
 		o.AwaitsRestart = tu.hasBoughtForRestart(g) && !tu.finder.fits(item, placement.Booting)
-		// A gang that was moved waits for its destinations. What is free before then may be the very node that it was to leave.
-		covers, waits := tu.rules.scopeOf(c, item), c == relocated && tu.promises.isStillOccupied(item)
-		result = tu.chooser.take(item, func(w way) bool { return covers(w) && (!waits || !onlyFree(w)) })
+		result = tu.takeClaimed(c, item)
 	}
 	if result.Holds {
 		tu.record(item, result)
@@ -140,6 +138,18 @@ func (tu *turns) satisfyItem(c claim, item *queue.Item) bool {
 		o.AwaitsRoom = tu.finder.holdRoom(item)
 	}
 	return false
+}
+
+// takeClaimed places an item in one of the ways that its claim covers.
+func (tu *turns) takeClaimed(c claim, item *queue.Item) facts.Result {
+	if c == relocated && tu.promises.keepsDestinations(item.Gang) {
+		if result := tu.chooser.take(item, func(w way) bool { return w == way{promised: true} }); result.Holds {
+			return result
+		}
+	}
+	// A gang that was moved waits for its destinations. What is free before then may be the very node that it was to leave.
+	covers, waits := tu.rules.scopeOf(c, item), c == relocated && tu.promises.isStillOccupied(item)
+	return tu.chooser.take(item, func(w way) bool { return covers(w) && (!waits || !onlyFree(w)) })
 }
 
 // itemForPurchase returns the item for which a gang's nodes were bought, or nil if no item is permitted to start. A request does not record

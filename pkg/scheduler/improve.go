@@ -120,6 +120,9 @@ func (im *improver) takeBackPurchase(o *facts.Outcome) {
 
 // takeBackNode binds a gang elsewhere if that leaves a billed node empty, and uses no other empty node instead.
 func (im *improver) takeBackNode(o *facts.Outcome, node *placement.Node) {
+	if im.boughtFor(o.Info, node.Node) || im.promises.keepsDestinations(o.Info) {
+		return
+	}
 	own := promise{item: cmp.Or(o.Result.Item, &queue.Item{Gang: o.Info})}
 	for _, c := range o.Bind {
 		own.pods = append(own.pods, c.Pod)
@@ -131,7 +134,5 @@ func (im *improver) takeBackNode(o *facts.Outcome, node *placement.Node) {
 			used[im.nodes.NodeOf(p)] = true
 		}
 	}
-	if !im.boughtFor(o.Info, node.Node) {
-		im.promises.rearrange(promises, nil)
-	}
+	im.promises.rearrange(promises, nil)
 }

@@ -98,25 +98,13 @@ func (pr *promises) movable() []promise {
 	if !areFew(pr.made) {
 		return nil
 	}
-	promises := slices.DeleteFunc(slices.Clone(pr.made), pr.isFixed)
+	promises := slices.DeleteFunc(slices.Clone(pr.made), func(p promise) bool { return pr.keepsDestinations(p.item.Gang) })
 	for _, e := range pr.evictions {
 		if e.Relocates && e.Successors == nil {
 			promises = append(promises, promise{item: &queue.Item{Gang: e.Gang}, pods: e.Pods, upTo: placement.Terminating})
 		}
 	}
 	return promises
-}
-
-// isFixed reports whether a promise is for pods whose old node is being replaced. They could end up there again, and other work could take
-// their room in the scaling limits.
-func (pr *promises) isFixed(p promise) bool {
-	isOnOldNode := func(pod *snapshot.Pod) bool {
-		n := pr.snapshot.Node(pod.Node)
-		return n != nil && (isOutdated(n) || n.AwaitsSuccessor || len(pr.snapshot.Renewals[n.Name].Successors) > 0)
-	}
-	return slices.ContainsFunc(pr.snapshot.Relocations, func(r *snapshot.Relocation) bool {
-		return belongsTo(p.item.Gang, r) && slices.ContainsFunc(r.Pods, isOnOldNode)
-	})
 }
 
 // placeBeforeOthers places an item on free or terminating capacity as if it had been served before the gangs that wait with a

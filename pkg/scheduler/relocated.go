@@ -73,6 +73,27 @@ func belongsTo(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || (r.Owner == g.RootOwner.UID && r.Owner != "")
 }
 
+// keepsDestinations reports whether pods of a gang were moved because their node is being replaced. They get no other places, because they
+// could end up on that node again: it seems to cost nothing until its last pod has moved. Other work could also take their room in the
+// scaling limits.
+func (pr *promises) keepsDestinations(g *gang.Info) bool {
+	return slices.ContainsFunc(pr.snapshot.Relocations, func(r *snapshot.Relocation) bool {
+		return belongsTo(g, r) && slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool {
+			n := pr.snapshot.Node(p.Node)
+			return n != nil && (isOutdated(n) || n.AwaitsSuccessor || len(pr.snapshot.Renewals[n.Name].Successors) > 0 || pr.goesToCheaper(r, n))
+		})
+	})
+}
+
+// goesToCheaper reports whether a relocation has a destination that costs less than a node. It need not have been bought as a successor.
+func (pr *promises) goesToCheaper(r *snapshot.Relocation, n *snapshot.Node) bool {
+	from := pr.snapshot.NodeGroup(n.Group)
+	return from != nil && slices.ContainsFunc(pr.resolve(r.Destinations), func(at place) bool {
+		to := pr.snapshot.NodeGroup(at.node.Group)
+		return to != nil && (to.PriceIn(at.node.Zone) < from.PriceIn(n.Zone) || (to.IsSpot() && !from.IsSpot()))
+	})
+}
+
 // leaves reports whether a relocation moves pods off a node. Pods that share a GPU do not count, because they may move to another GPU of
 // the same node.
 func leaves(r *snapshot.Relocation, n *placement.Node) bool {
