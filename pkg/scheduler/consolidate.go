@@ -61,10 +61,11 @@ func (fl *fleet) isExpensive(n *snapshot.Node) bool {
 	return least > 0 && fl.snapshot.NodeGroup(n.Group).Price >= least
 }
 
-// isCheapToMove reports whether a pod saves its work when it is evicted, and may be moved for that reason.
+// isCheapToMove reports whether a pod saves its work when it is evicted, and may be moved for that reason. A checkpoint does not
+// keep a service answering.
 func (fl *fleet) isCheapToMove(p *snapshot.Pod) bool {
 	g := fl.gangs[p.Gang]
-	return fl.snapshot.Limits.MovesCheckpointedWork && g != nil && preempt.SavesWhenEvicted(g, p)
+	return fl.snapshot.Limits.MovesCheckpointedWork && g != nil && !g.StaysUp && preempt.SavesWhenEvicted(g, p)
 }
 
 // savesMoney reports whether emptying a node saves more money than its victims lose. others is the hourly price of the nodes that the
