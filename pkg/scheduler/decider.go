@@ -108,6 +108,6 @@ func (d *decider) connect() {
 	d.fleet = fleet{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, finder: &d.finder, turns: &d.turns, grants: &d.grants,
 	}
-	d.renewer = renewer{decision: d.decision, finder: &d.finder, spot: &d.spot, fleet: &d.fleet}
+	d.renewer = renewer{decision: d.decision, turns: &d.turns, finder: &d.finder, spot: &d.spot, fleet: &d.fleet}
 	d.writer = writer{decision: d.decision, rules: &d.rules, promises: &d.promises, turns: &d.turns}
 }

@@ -56,3 +56,14 @@ func (tu *turns) skippedFor(g *gang.Info) (items []*queue.Item) {
 	}
 	return items
 }
+
+// outcomesOfSkipped returns, for each gang that was not tried, the outcome of the gang that it is equal to.
+func (tu *turns) outcomesOfSkipped() map[*gang.Info]*facts.Outcome {
+	outcomes := map[*gang.Info]*facts.Outcome{}
+	for _, e := range tu.equivalents {
+		for _, item := range e.items {
+			outcomes[item.Gang] = tu.outcomes[e.to]
+		}
+	}
+	return outcomes
+}

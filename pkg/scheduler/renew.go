@@ -31,6 +31,7 @@ const (
 // renewer replaces the nodes that are outdated, about to go, or needlessly expensive.
 type renewer struct {
 	*decision
+	turns  *turns
 	finder *finder
 	spot   *spotFilter
 	fleet  *fleet
@@ -46,6 +47,8 @@ type renewer struct {
 	requests []plan.Step
 	// services has the gangs of each service. It is nil until it is needed.
 	services map[string][]*gang.Info
+	// skipped has the outcomes that stand for the gangs without a turn of their own. It is set together with services.
+	skipped map[*gang.Info]*facts.Outcome
 }
 
 // renewal is the replacement of one node.

@@ -28,7 +28,7 @@ func serviceOf(g *gang.Info) string { return cmp.Or(g.RootOwner.UID, g.UID) }
 
 func (rn *renewer) gangsOfService(g *gang.Info) []*gang.Info {
 	if rn.services == nil {
-		rn.services = map[string][]*gang.Info{}
+		rn.services, rn.skipped = map[string][]*gang.Info{}, rn.turns.outcomesOfSkipped()
 		for _, o := range rn.ordered {
 			if o.StaysUp && len(o.Members) > 0 {
 				rn.services[serviceOf(o)] = append(rn.services[serviceOf(o)], o)
@@ -54,7 +54,7 @@ func (rn *renewer) isLost(p *snapshot.Pod) bool {
 
 // isSurplus reports whether a pending gang of a service is more than its queue allows, or is a new version that cannot start.
 func (rn *renewer) isSurplus(g, running *gang.Info) bool {
-	o := rn.outcomes[g]
+	o := cmp.Or(rn.skipped[g], rn.outcomes[g])
 	if o == nil || len(o.Bind) > 0 || slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.Node != "" }) {
 		return false
 	}
