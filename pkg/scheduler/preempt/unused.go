@@ -26,7 +26,7 @@ func (c Cluster) ReleaseIdle(g *gang.Info, maySuspend bool) {
 	resizes := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !c.Now.Before(g.Ray.FieldConflictUntil)
 	canStop := func(v *Victim) bool {
 		if v.Whole {
-			return maySuspend && g.Ray.Suspendable.UID != ""
+			return maySuspend && g.Ray.Suspendable.UID != "" && !g.Deleted
 		}
 		return resizes && !slices.ContainsFunc(v.Pods, (*snapshot.Pod).HasDriver)
 	}
