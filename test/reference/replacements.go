@@ -55,7 +55,9 @@ func (d *decision) checkMove(s plan.Evict, v victim) {
 	if slices.ContainsFunc(v.pods, func(p *pod) bool { return d.isEnding(p.node) }) {
 		return
 	}
-	losesOnlyTasks := !s.Whole && !g.isFragile
+	activity := d.activityOf(g.name)
+	hasProgramEnded := g.kind == "RayCluster" && activity.RayIsIdle && !activity.HasDriver
+	losesOnlyTasks := !s.Whole && (!g.isFragile || hasProgramEnded)
 	switch {
 	case g.isRayService() || g.isReplica():
 		if !d.keepsServing(g) {
