@@ -125,7 +125,10 @@ func (d *decision) mayReplace(g *gang) bool {
 // wasMoved reports whether pods of a gang were evicted because they fit elsewhere, and have not started there yet.
 func (d *decision) wasMoved(g *gang) bool {
 	return slices.ContainsFunc(d.world.Decided().Relocations, func(r *snapshot.Relocation) bool {
-		return r.Pods[0].Name == g.name || strings.HasPrefix(r.Pods[0].Name, g.name+"-")
+		isReplacement := g.isReplica() && slices.ContainsFunc(d.world.Decided().Gangs, func(o *snapshot.Gang) bool { // It may have a new name.
+			return o.Name == g.name && o.ReplacedBy() == r.Owner
+		})
+		return isReplacement || r.Pods[0].Name == g.name || strings.HasPrefix(r.Pods[0].Name, g.name+"-")
 	})
 }
 
