@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // nodeUse has the GPUs and the price of some nodes.
@@ -20,6 +21,9 @@ type exemption struct {
 // exemptionOf lets a replacement or a rollout take a queue back to what it has had before, and no further.
 func (w *World) exemptionOf(step plan.CreateCapacityRequest) exemption {
 	s := w.Decided()
+	if s != nil && step.Gang.Kind == "Node" {
+		return exemption{podsOn(s.Node(step.Gang.Name)), w.mostUsed}
+	}
 	if s == nil || s.Gang(step.Gang.GangID()) == nil {
 		return exemption{}
 	}
@@ -38,6 +42,14 @@ func (w *World) exemptionOf(step plan.CreateCapacityRequest) exemption {
 		return exemption{}
 	}
 	return exemption{leaving, w.mostUsed}
+}
+
+func podsOn(n *snapshot.Node) map[types.UID]bool {
+	pods := map[types.UID]bool{}
+	for _, p := range n.Pods {
+		pods[types.UID(p.UID)] = true
+	}
+	return pods
 }
 
 // noteUse raises the entry of each queue with scaling limits to the nodes on which its pods run now.
