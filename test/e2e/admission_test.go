@@ -111,7 +111,7 @@ var otherWork = []struct {
 // TestAdmissionOfOtherWork checks that installing the chart refuses nothing that was allowed before, even while no
 // capmgr pod runs. Requests that break the rules for teams get a warning, and are refused only with policies.enforce.
 func TestAdmissionOfOtherWork(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := startControlPlane(t)
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"),
 		filepath.Join("testdata", "others.yaml"), filepath.Join("testdata", "operators.yaml")); err != nil {

@@ -253,7 +253,7 @@ func (b *autoscalerEnv) waitForReleasedNodes(t *testing.T, pool string) {
 
 // TestExternalAutoscalers runs capmgr beside Cluster Autoscaler and Karpenter.
 func TestExternalAutoscalers(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := newAutoscalerEnv(t)
 	t.Run("scenarios", func(t *testing.T) {
 		for name, test := range map[string]func(*testing.T){

@@ -18,7 +18,7 @@ import (
 
 // TestChartConfiguration checks the configuration that the chart renders from its values.
 func TestChartConfiguration(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	bin, _ := outputDirs(t)
 	render := func(args ...string) (string, error) {
 		args = append([]string{"template", "capmgr", "../../deploy/chart", "--namespace=capmgr-system"}, args...)
@@ -94,7 +94,7 @@ func TestChartConfiguration(t *testing.T) {
 }
 
 func TestChartLabels(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	bin, _ := outputDirs(t)
 	out, err := exec.CommandContext(t.Context(), filepath.Join(bin, "helm"), "template", "capmgr", "../../deploy/chart",
 		"--set=agent.enabled=true,defaultQueueJob=true,commonLabels.owner=platform,podLabels.tier=system,podAnnotations.mesh=none",

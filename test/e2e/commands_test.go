@@ -19,7 +19,7 @@ import (
 
 // TestPlanAndExplain runs the commands for users. At first no manager runs, so that plans are not executed.
 func TestPlanAndExplain(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.runCapmgr(t, 0, []string{"nothing to do"}, "plan", "--config", s.ConfigPath())
 

@@ -19,7 +19,6 @@ import (
 // TestDeploymentsAndStatefulSets checks that pods take queue and priority from their Deployment or StatefulSet, and
 // that pod, owner and `capmgr explain` show why a pod waits.
 func TestDeploymentsAndStatefulSets(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "controllers")
 	replicas := func(cpu string) (*int32, *metav1.LabelSelector, corev1.PodTemplateSpec) {
 		n, labels := int32(3), map[string]string{"app": "of-" + cpu}
@@ -62,7 +61,6 @@ func TestDeploymentsAndStatefulSets(t *testing.T) {
 
 // TestBatchJob checks that a Job with a minimum number of pods is a gang and has a status.
 func TestBatchJob(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "batch")
 	two := int32(2)
 	j := &batchv1.Job{

@@ -17,7 +17,7 @@ import (
 
 // TestDCGMExporter has a node with one pod for each kind of answer. An observer reads the exporters first, and then a scheduler.
 func TestDCGMExporter(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := startControlPlane(t)
 	if err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds")); err != nil {
 		t.Fatal(err)

@@ -26,7 +26,7 @@ import (
 
 // TestDoctor runs the command against deploy/kind as it is shipped, and then after one mistake of each kind.
 func TestDoctor(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := startGuideEnv(t)
 	manager, err := s.LaunchManager(t.Context(), stack.ManagerProcess)
 	if err != nil {
@@ -115,7 +115,6 @@ func startGuideEnv(t *testing.T) *testEnv {
 		fakeaws.GroupConfig{Name: "careless", InstanceType: "g5.xlarge", Zone: "us-east-1a", Max: 2,
 			Taints: []corev1.Taint{{Key: "example.com/starting", Effect: corev1.TaintEffectNoSchedule}}})
 	aws.Faults = []fakeaws.Fault{{Kind: fakeaws.NoGPUs, Group: "careless"}}
-	defer takeProcessor()()
 	started, err := stack.Start(t.Context(), stack.Options{Dir: filepath.Join(t.TempDir(), "stack"), AWS: aws})
 	if err != nil {
 		t.Fatal(err)

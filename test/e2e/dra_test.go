@@ -22,7 +22,6 @@ import (
 // them as nvidia.com/gpu, the other one with a ResourceClaimTemplate. Then it creates eight single pods at once. Every
 // pod must get a GPU of its own.
 func TestDynamicResourceAllocation(t *testing.T) {
-	t.Parallel()
 	requireKubernetes(t, 36, "extended resources of DRA drivers by default")
 	const namespace = "dra"
 	s := sharedEnv(t, namespace)

@@ -22,7 +22,7 @@ import (
 // TestEKS runs a gang with the manifests and the configuration of deploy/eks. The Auto Scaling groups and the
 // RayCluster are made as its guide says. Only the address of the webhook and the credentials differ.
 func TestEKS(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEKSEnv(t)
 	s.runManager(t, stack.ManagerProcess)
 	if err := s.AwaitWebhook(t.Context()); err != nil {
@@ -57,7 +57,7 @@ func TestEKS(t *testing.T) {
 
 // TestTestLaunch runs `capmgr eks test-launch` with the configuration of deploy/eks.
 func TestTestLaunch(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEKSEnv(t)
 	out, errOut, status, err := s.Capmgr(t.Context(), "eks", "test-launch", "--yes", "--config", s.ConfigPath())
 	t.Log(errOut, out)

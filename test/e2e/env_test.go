@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,15 +38,15 @@ import (
 
 // TestMain stops the shared clusters, and fails if a process is still running.
 func TestMain(m *testing.M) {
-	// Each running test may have a cluster of its own, besides the shared ones. The flag -parallel overrides this number.
-	const sharedClusters, maxTests = 2, 12
-	tests := min(max(1, localcluster.Capacity()-sharedClusters), maxTests)
+	// Each running test may have a cluster of its own. The flag -parallel overrides this number.
+	const maxTests = 12
+	tests := min(localcluster.Capacity(), maxTests)
 	if err := flag.Set("test.parallel", strconv.Itoa(tests)); err != nil {
 		panic(err)
 	}
 	ctrl.SetLogger(logr.Discard()) // This silences the log of the clients that tests create.
 	code := m.Run()
-	err := errors.Join(shared.stop(), stopSharedRayEnv(), runningChildren())
+	err := errors.Join(stopSharedEnvs(), runningChildren())
 	if err == nil {
 		err = checkPermissions(code == 0 && allTestsRan())
 	}
@@ -110,18 +109,8 @@ type testEnv struct {
 	end      context.CancelFunc // end stops the recorder's watch.
 }
 
-// processors limits how many clusters start at once. Each start keeps one processor busy, and more of them would starve the running tests.
-var processors = make(chan struct{}, runtime.GOMAXPROCS(0))
-
-// takeProcessor waits until a processor is free, and returns the function that gives it back.
-func takeProcessor() (release func()) {
-	processors <- struct{}{}
-	return func() { <-processors }
-}
-
 // startEnv starts a cluster with the configuration and queues of a directory and one CPU node, without a manager.
 func startEnv(ctx context.Context, dir, testdata string, o stack.Options) (*testEnv, error) {
-	defer takeProcessor()()
 	config, err := filepath.Abs(filepath.Join(testdata, "config.yaml"))
 	if err != nil {
 		return nil, err
@@ -239,6 +228,23 @@ var shared sharedTestEnv
 
 func (e *sharedTestEnv) stop() error {
 	return errors.Join(e.env.stop(), os.RemoveAll(e.dir))
+}
+
+// stopSharedEnvs stops the shared clusters for good.
+var stopSharedEnvs = sync.OnceValue(func() error {
+	stopped := errors.New("the shared clusters have stopped: a test that uses one must not run in parallel")
+	shared.once.Do(func() {})
+	sharedRay.once.Do(func() {})
+	shared.err, sharedRay.err = stopped, stopped
+	return errors.Join(shared.stop(), stopSharedRayEnv())
+})
+
+// inParallel runs a test that needs no shared cluster beside others of its kind. Go resumes parallel tests after all sequential ones have
+// ended, so the shared clusters can make room for them.
+func inParallel(t *testing.T) {
+	t.Helper()
+	t.Parallel()
+	_ = stopSharedEnvs() // TestMain reports the error.
 }
 
 // sharedEnv returns the shared cluster, and creates a namespace for the test.

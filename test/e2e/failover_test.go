@@ -23,7 +23,7 @@ import (
 // TestOutageWhileNodesBoot stops the API server for longer than the lease lasts, right after the instances were
 // launched. The gang must run on these instances.
 func TestOutageWhileNodesBoot(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.runManager(t, stack.ManagerProcess)
 	advertise := s.holdGPUs(t, "basic")
@@ -74,7 +74,7 @@ func (s *testEnv) checkSingleLaunch(t *testing.T, group string, instances int) {
 
 // TestKilledBetweenLaunchAndBind kills the manager at critical moments of a scale-up. The next one must continue it.
 func TestKilledBetweenLaunchAndBind(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.runManager(t, stack.ManagerProcess)
 	for _, c := range []struct {
@@ -139,7 +139,7 @@ func TestKilledBetweenLaunchAndBind(t *testing.T) {
 // TestPausedLeader pauses the leader of two managers while nodes boot. The standby must take over and continue. When
 // the paused process continues, it must not change anything.
 func TestPausedLeader(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	paused, first, token := s.startLeader(t)
 	const standby = stack.ManagerProcess + "-standby"

@@ -15,7 +15,7 @@ import (
 // TestFirstTeam gives a team a queue and a budget, and runs a sample of KubeRay in it. No command gets a file with the
 // configuration.
 func TestFirstTeam(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.publishConfig(t)
 	s.runCapmgr(t, 255, []string{"capmgr-config", "--config"}, "doctor", "--manager-namespace=default")

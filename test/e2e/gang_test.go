@@ -23,7 +23,6 @@ import (
 // TestPartialGang has capacity for two of four nodes. No pod may be bound, and the two instances must be
 // terminated before they have booted.
 func TestPartialGang(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "sold-out")
 	s.inject(t, fakeaws.Fault{Kind: fakeaws.InsufficientCapacity, Group: "sold-out", Allow: 2})
 	s.delayBoot(t, "sold-out", time.Hour, time.Hour) // so that they are not terminated as idle nodes
@@ -65,7 +64,7 @@ func TestPartialGang(t *testing.T) {
 // TestNextNodeGroup has capacity for two of four nodes in the first node group, and enough in the second. The
 // gang must run in the second. The two instances cannot be terminated for a while, and must not be used.
 func TestNextNodeGroup(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.runManager(t, stack.ManagerProcess)
 	s.delayBoot(t, "scarce", time.Hour, time.Hour)
@@ -113,7 +112,6 @@ func (s *testEnv) waitForSecondGroup(t *testing.T, name string, pods int) {
 // TestNodeWithoutGPUs launches a node that never advertises its GPU. The node must be terminated after the
 // provisionTimeout, and not be replaced again and again.
 func TestNodeWithoutGPUs(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "broken")
 	s.inject(t, fakeaws.Fault{Kind: fakeaws.NoGPUs, Group: "broken"})
 	s.create(t, gpuRayCluster("broken", "train", "broken", 1))
@@ -148,7 +146,6 @@ func TestNodeWithoutGPUs(t *testing.T) {
 // terminated, and not be launched again for the same pods. capmgr waits 40 seconds for the label, a third of
 // provisionTimeout.
 func TestNodeNeverFits(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "mislabeled")
 	s.create(t, gpuRayCluster("mislabeled", "train", "mislabeled", 1, func(p *corev1.PodSpec) {
 		p.NodeSelector["e2e/label"] = "kept"
@@ -175,7 +172,6 @@ func TestNodeNeverFits(t *testing.T) {
 // TestPlainPods schedules pods that are gangs of their own. Their condition says why they wait, but not with the reason
 // Unschedulable, for which other autoscalers add nodes.
 func TestPlainPods(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "plain")
 	s.create(t, newPod("plain", "first", "narrow", "1500m"))
 	s.waitForBound(t, "plain", "first")
@@ -217,7 +213,6 @@ func TestPlainPods(t *testing.T) {
 // TestDisruptionBudgetTimeout preempts a pod that a PodDisruptionBudget protects, after the disruptionBudgetTimeout of
 // its queue.
 func TestDisruptionBudgetTimeout(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "guarded")
 	one := intstr.FromInt32(1)
 	s.create(t, &policyv1.PodDisruptionBudget{ObjectMeta: metav1.ObjectMeta{Namespace: "guarded", Name: "all"},

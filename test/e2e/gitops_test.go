@@ -24,7 +24,6 @@ spec:
 
 // TestApplySameManifest applies RayClusters twice, as kubectl does and as Flux does. Each queue has room for three workers.
 func TestApplySameManifest(t *testing.T) {
-	t.Parallel()
 	const desired = v1alpha1.DesiredReplicasAnnotation
 	serverSide := []string{"--server-side", "--force-conflicts", "--field-manager=kustomize-controller"}
 	for name, c := range map[string]struct {

@@ -28,7 +28,7 @@ const gettingStarted = "docs/start/eks.md"
 // TestGuides runs the commands in the documentation that need a cluster, and compares their output with the pages. The
 // cluster is set up from deploy/eks, with stand-ins for everything else that the pages expect.
 func TestGuides(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	pages := documentedCommands(t, docs.Cluster)
 	s := newEKSEnv(t)
 	objects, err := os.ReadFile("testdata/guides/objects.yaml")
@@ -53,7 +53,7 @@ func TestGuides(t *testing.T) {
 
 // TestGettingStartedOnEKS follows the page with the node groups of deploy/eks/eksctl.yaml.
 func TestGettingStartedOnEKS(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	dir := t.TempDir()
 	path := filepath.Join(dir, "config.yaml")
 	script := exec.CommandContext(t.Context(), "../../deploy/eks/eksctl.sh")

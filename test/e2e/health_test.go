@@ -23,7 +23,7 @@ import (
 // TestFailingWorkloads follows a RayCluster with a mistyped image until its owner corrects it. Beside it, two pods that nothing would
 // create again are only reported.
 func TestFailingWorkloads(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	const namespace = "default"
 	s := newEnvFrom(t, "testdata/health", stack.Options{RealPods: true})
 	runController(t, fakekubelet.Kubelets{Client: s.Client, ContainerOf: func(p *corev1.Pod, _ time.Time) fakekubelet.Container {
@@ -67,7 +67,7 @@ func TestFailingWorkloads(t *testing.T) {
 
 // TestFailedStartSparesRetries checks with the real Job controller that a Job without any retries survives an outage of its registry.
 func TestFailedStartSparesRetries(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnvFrom(t, "testdata/health", stack.Options{RealPods: true})
 	var isRegistryUp atomic.Bool
 	runController(t, fakekubelet.Kubelets{Client: s.Client, ContainerOf: func(*corev1.Pod, time.Time) fakekubelet.Container {

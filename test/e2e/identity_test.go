@@ -13,7 +13,6 @@ import (
 // TestServiceAccount checks that a gang runs with the permissions of capmgr's service account, and that it lacks
 // dangerous ones. After all tests, checkPermissions compares the roles with the audit logs.
 func TestServiceAccount(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "basic")
 	s.create(t, gpuRayCluster("basic", "train", "basic", 2))
 	s.waitForReady(t, "basic", "train", time.Minute)

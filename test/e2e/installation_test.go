@@ -47,7 +47,6 @@ func outputDirs(t *testing.T) (bin, share string) {
 func startControlPlane(t *testing.T) *controlPlane {
 	t.Helper()
 	bin, share := outputDirs(t)
-	defer takeProcessor()()
 	c, err := localcluster.Start(t.Context(), localcluster.Options{
 		Dir: filepath.Join(t.TempDir(), "cluster"), Bin: bin, Share: share,
 	})
@@ -73,7 +72,7 @@ func (b *controlPlane) kubectl(t *testing.T, args ...string) string {
 
 // TestInstallation follows the installation steps, and checks the error of capmgr for each missing one.
 func TestInstallation(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := startControlPlane(t)
 	kind := filepath.Join(b.root, "deploy", "kind", "config.yaml")
 	environment := []string{"KUBECONFIG=" + b.Kubeconfig, "AWS_REGION=us-east-1"}
@@ -377,7 +376,7 @@ func refuses(t *testing.T, bin string, environment, words []string, args ...stri
 
 // TestBadInput checks errors that need no cluster.
 func TestBadInput(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	bin, _ := outputDirs(t)
 	dir := t.TempDir()
 	write := func(name, text string) string {

@@ -18,7 +18,6 @@ import (
 // TestSpotInterruption interrupts the instance of a worker, which gets another node. capmgr must terminate the instance
 // before AWS does: otherwise the Auto Scaling group would replace it.
 func TestSpotInterruption(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "spot")
 	train := gpuRayCluster("spot", "train", "spot", 1)
 	s.create(t, train)
@@ -32,7 +31,6 @@ func TestSpotInterruption(t *testing.T) {
 
 // TestAutoRepair makes the GPU of a worker unhealthy, as capmgr-agent reports it. The worker gets another node.
 func TestAutoRepair(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "repaired")
 	train := gpuRayCluster("repaired", "train", "repaired", 1)
 	s.create(t, train)

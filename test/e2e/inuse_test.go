@@ -21,7 +21,7 @@ import (
 //
 // Karpenter is a fake unless the test is run by make test-karpenter. The events in which nodes are drained need the real one.
 func TestClusterInUse(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	var without, with []int
 	t.Cleanup(func() {
 		if len(without) > 0 && len(with) > 0 && slices.Min(with) < without[0] {

@@ -42,7 +42,6 @@ type usedCluster struct {
 
 func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	t.Helper()
-	defer takeProcessor()()
 	_, share := outputDirs(t)
 	isReal, crds := hasRealKarpenter(), []string{"../fakes/fakekarpenter/crds.yaml"}
 	if isReal {

@@ -18,7 +18,6 @@ import (
 
 // TestMetricsPermission reads the metrics of a replica that is not the leader.
 func TestMetricsPermission(t *testing.T) {
-	t.Parallel()
 	s := sharedEnv(t, "metrics")
 	replica, err := s.LaunchManager(t.Context(), "capmgr-metrics")
 	if err != nil {

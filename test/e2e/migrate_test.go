@@ -23,7 +23,7 @@ import (
 // TestMovingFromKAI follows docs/admin/migrate.md to capmgr and back again, while pods share GPUs. None of these pods
 // may be stopped.
 func TestMovingFromKAI(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s, env := newKAIEnv(t)
 	commands := documentedCommands(t, docs.Migration)["docs/admin/migrate.md"]
 	if len(commands) != 4 {
@@ -150,7 +150,7 @@ func (s *testEnv) awaitSharing(t *testing.T, want map[string]string, reserved ..
 // TestMigrationInstallsChart lets Helm install the chart beside the priority classes and queues of KAI Scheduler. Users
 // without roles for queues can create what they could before.
 func TestMigrationInstallsChart(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := startControlPlane(t)
 	b.kubectl(t, "apply", "--server-side", "-f",
 		filepath.Join(b.root, "deploy/chart/crds/scheduling.run.ai_queues.yaml"))

@@ -33,7 +33,7 @@ import (
 
 // TestObserver installs the chart as an observer in a cluster of other schedulers, and lets capmgr take over after a minute.
 func TestObserver(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	b := startControlPlane(t)
 	// The definition of Queues stands for the one of KAI Scheduler, which the installation must leave alone.
 	err := b.Apply(t.Context(), filepath.Join(b.share, "kuberay", "crds"),

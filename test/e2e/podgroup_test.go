@@ -25,7 +25,7 @@ import (
 // TestKubernetesGangs runs the gangs of Kubernetes, whose API is not served by default: pods with a PodGroup, and a Job
 // with spec.scheduling. A CapacityBuffer, which is optional as well, keeps a node for the next one.
 func TestKubernetesGangs(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	requireKubernetes(t, 37, "PodGroups of version v1beta1")
 	s := newEnvFrom(t, "testdata", stack.Options{WithoutKubeRay: true,
 		FeatureGates: []string{"GenericWorkload", "WorkloadWithJob"}, APIs: []string{"scheduling.k8s.io/v1beta1"},

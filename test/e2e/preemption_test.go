@@ -14,7 +14,7 @@ import (
 // TestCapacityOfVictimsIsHeld evicts two pods for one that is checked per node. They terminate one after the other, and
 // a pending pod of another queue does not get the capacity of the first.
 func TestCapacityOfVictimsIsHeld(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	const namespace, node = "default", "contested"
 	s := newEnv(t)
 	if err := s.AddNode(t.Context(), node, "2", "8Gi", 0); err != nil {

@@ -25,7 +25,7 @@ spec:
 
 // TestKarpenterPrices shows that an observer, which has the fewest permissions, charges a Spot node at Karpenter's price.
 func TestKarpenterPrices(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	const price = 100 // It is far above the price in the catalog, which applies until the first answer.
 	metrics := httptest.NewServer(fakekarpenter.Metrics(map[fakekarpenter.Offering]float64{
 		{InstanceType: "g5.12xlarge", CapacityType: "spot", Zone: "eu-west-1a"}: price,

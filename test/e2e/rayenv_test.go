@@ -92,7 +92,6 @@ func (s *rayTestEnv) addNamespace(t *testing.T, name string) {
 
 // startRayEnv starts a cluster with the newest KubeRay, or another version of it.
 func startRayEnv(ctx context.Context, dir, kuberay string) (*rayTestEnv, error) {
-	defer takeProcessor()()
 	dashboards, err := fakedashboard.Start(ctx)
 	if err != nil {
 		return nil, err

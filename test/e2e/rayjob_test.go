@@ -71,7 +71,6 @@ func (s *rayTestEnv) podsIn(t *testing.T, namespace string) []corev1.Pod {
 // TestRayJobModes runs a RayJob in each submission mode, without a batch scheduler in KubeRay. The webhook assigns its
 // pods to capmgr. See kuberay#4418 and ray#61332.
 func TestRayJobModes(t *testing.T) {
-	t.Parallel()
 	cases := map[string]struct {
 		mode   rayv1.JobSubmissionMode
 		during func(*testing.T, *rayTestEnv, *rayv1.RayJob) // does what the submitter or the user does in this mode
@@ -191,7 +190,6 @@ func (s *rayTestEnv) endSidecar(t *testing.T, j *rayv1.RayJob) {
 
 // TestRayJobOnAnotherCluster submits to an existing RayCluster: the submitter belongs to the gang of that cluster.
 func TestRayJobOnAnotherCluster(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "selector")
 	s.create(t, cpuRayCluster("selector", "shared", "open", 1, 1, 4))
 	s.waitForReady(t, "selector", "shared", time.Minute)
@@ -210,7 +208,6 @@ func TestRayJobOnAnotherCluster(t *testing.T) {
 // TestSuspendedRayJob checks a queue with the admission SuspendUntilAdmitted: a RayJob has no pods until it is
 // admitted. If it is preempted, it is suspended again and restarts later.
 func TestSuspendedRayJob(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "admission")
 	s.createQueue(t, "admission", 2600)
 	s.create(t, cpuRayCluster("admission", "first", "admission", 3, 3, 3)) // 2000m
@@ -267,7 +264,6 @@ func TestSuspendedRayJob(t *testing.T) {
 
 // TestRayJobRetry checks that a retry of a RayJob keeps the position of the job in its queue.
 func TestRayJobRetry(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "retries")
 	s.dashboards.Job("again", "RUNNING")
 	j := newRayJob("retries", "again", "open", rayv1.K8sJobMode)
@@ -291,7 +287,6 @@ func TestRayJobRetry(t *testing.T) {
 
 // TestPreemptedRayCluster suspends and resumes a RayCluster.
 func TestPreemptedRayCluster(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "switches")
 	s.createQueue(t, "switches", 1100) // a head and a worker
 	s.create(t, cpuRayCluster("switches", "alone", "switches", 1, 1, 4))
@@ -302,25 +297,23 @@ func TestPreemptedRayCluster(t *testing.T) {
 // TestPreemptedRayService suspends and resumes a RayService. KubeRay 1.6 suspends its RayClusters with it, and newer
 // versions leave them to others.
 func TestPreemptedRayService(t *testing.T) {
-	t.Parallel()
-	t.Run("newest KubeRay", func(t *testing.T) {
-		t.Parallel()
-		sharedRayEnv(t, "service").checkPreemptedRayService(t)
-	})
-	t.Run("KubeRay 1.6", func(t *testing.T) {
-		t.Parallel()
-		s, err := startRayEnv(t.Context(), t.TempDir(), "1.6")
-		if err != nil {
-			t.Fatal(err)
-		}
-		t.Cleanup(func() {
-			if err := s.stopAll(); err != nil {
-				t.Error(err)
+	inParallel(t)
+	for name, version := range map[string]string{"newest KubeRay": "", "KubeRay 1.6": "1.6"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s, err := startRayEnv(t.Context(), t.TempDir(), version)
+			if err != nil {
+				t.Fatal(err)
 			}
+			t.Cleanup(func() {
+				if err := s.stopAll(); err != nil {
+					t.Error(err)
+				}
+			})
+			s.addNamespace(t, "service")
+			s.checkPreemptedRayService(t)
 		})
-		s.addNamespace(t, "service")
-		s.checkPreemptedRayService(t)
-	})
+	}
 }
 
 func (s *rayTestEnv) checkPreemptedRayService(t *testing.T) {

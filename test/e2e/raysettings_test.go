@@ -22,7 +22,6 @@ import (
 // TestRayCronJob creates a RayJob as KubeRay does for a RayCronJob, without copying the labels. The job must wait
 // because of the limit of the RayCronJob's queue, and must run once the RayCronJob names another queue.
 func TestRayCronJob(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "cron")
 	s.createQueue(t, "cron", 10)
 	job := newRayJob("cron", "nightly-1", "", rayv1.HTTPMode)
@@ -63,7 +62,6 @@ func (s *rayTestEnv) waitForRayJobReason(t *testing.T, job *rayv1.RayJob, reason
 
 // TestRequestedResources grows a RayCluster without Ray's autoscaler by request_resources, and shrinks it again.
 func TestRequestedResources(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "requested")
 	rc := cpuRayCluster("requested", "rc", "open", 1, 1, 5)
 	rc.Annotations = map[string]string{v1alpha1.ElasticAnnotation: v1alpha1.ElasticOpportunistic}

@@ -22,7 +22,6 @@ import (
 // TestRayTokens checks that capmgr can get the tokens that KubeRay creates for the RayClusters in its queues, and no
 // other data from any Secret.
 func TestRayTokens(t *testing.T) {
-	t.Parallel()
 	requireKubernetes(t, 36, "MutatingAdmissionPolicies of version v1")
 	s := sharedRayEnv(t, "tokens")
 	withToken := func(name, queue string, change func(*rayv1.RayCluster)) *rayv1.RayCluster {

@@ -32,7 +32,6 @@ spec: {policyName: refuse-binding, validationActions: [Deny]}
 // TestRefusedBinding has a policy that refuses one pod of a gang. The other pod is bound and evicted only in the first attempt, even though
 // the next attempt has other pods. The gang starts when the policy is gone.
 func TestRefusedBinding(t *testing.T) {
-	t.Parallel()
 	const namespace = "refused"
 	s := sharedEnv(t, namespace)
 	policy := func(verb string) {

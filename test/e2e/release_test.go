@@ -30,7 +30,7 @@ import (
 // TestRelease lets capmgr shrink, limit and suspend workloads. After `capmgr release`, they are as their users wrote
 // them.
 func TestRelease(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s, err := startRayEnv(t.Context(), t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)

@@ -20,7 +20,7 @@ import (
 // TestReservedCapacity runs the manager with the IAM policies of deploy/eks, and a cost limit that allows only reserved
 // instances. AWS sells no blocks of g5 instances; the test uses one because the policies allow no other type.
 func TestReservedCapacity(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s, manager := newReservedEnv(t)
 	skipTo := func(id string, left time.Duration) {
 		err := s.AWS.ChangeReservation(t.Context(), id, fakeaws.ReservationChange{SkipTo: fakeaws.For(left)})

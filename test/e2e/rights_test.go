@@ -31,7 +31,7 @@ import (
 // TestRights checks the section "Who sees what" in docs/admin/security.md. Each user tries every page and command, and must
 // not be shown any name, price or command that the API server would refuse them.
 func TestRights(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newTeamsEnv(t)
 	users := map[string]*teamUser{}
 	for name, roles := range map[string][]string{

@@ -39,7 +39,7 @@ limits: {maxNodes: %d}
 
 // TestRollouts upgrades and rolls back with an administrator who changes the queue default and makes mistakes.
 func TestRollouts(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	earlier, b := filepath.Join(checkOut(t, lastWithQueueInRelease), "deploy", "chart"), startControlPlane(t)
 	mistakes := []string{"--set-literal=config=" + configHeader + "limits: {maxNodez: 1}\nray: {namespaces: [only-this]}",
 		"--set=image.repository=example.com:5000/typo"}
@@ -96,7 +96,7 @@ func TestRollouts(t *testing.T) {
 
 // TestRepairsOfRollouts takes the steps that administrators take after something has gone wrong.
 func TestRepairsOfRollouts(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	earlier, b := filepath.Join(checkOut(t, lastWithQueueInRelease), "deploy", "chart"), startControlPlane(t)
 	hasQueue := func(t *testing.T) bool { return b.kubectl(t, "get", "queue/default", "--ignore-not-found") != "" }
 	b.helm(t, "install", "capmgr", earlier, "--create-namespace")
@@ -210,7 +210,7 @@ func (b *controlPlane) checkPodWorks(t *testing.T, pod corev1.Pod, maxNodes int)
 
 // TestUpgradeScriptChecksConfiguration needs no cluster, because the script must stop before it contacts one.
 func TestUpgradeScriptChecksConfiguration(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	bin, _ := outputDirs(t)
 	unreachable := filepath.Join(t.TempDir(), "kubeconfig")
 	noError(t, os.WriteFile(unreachable, []byte(kubeconfig("https://"+closedPort(t))), 0o600))

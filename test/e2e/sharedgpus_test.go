@@ -16,7 +16,6 @@ import (
 
 // TestSharedGPUs runs three pods with half of a GPU each on a node with two GPUs. Both GPUs are given back in the end.
 func TestSharedGPUs(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "halves")
 	if err := s.AddNode(t.Context(), "halves", "8", "32Gi", 2); err != nil {
 		t.Fatal(err)

@@ -21,7 +21,7 @@ import (
 // TestStandbyPollsRayHeads starts a second replica, which must get answers from a Ray head without changing anything.
 // It has a cluster of its own, because other tests count the calls that their heads get.
 func TestStandbyPollsRayHeads(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s, err := startRayEnv(t.Context(), t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)

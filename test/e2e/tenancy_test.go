@@ -170,7 +170,7 @@ func gpuPod(namespace string, change func(*corev1.Pod)) *corev1.Pod {
 // TestTenancy determines who may do what, with and without the admission policies, and compares the result with
 // docs/admin/security.md.
 func TestTenancy(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	s.grantTenantRoles(t)
 	if _, denying := s.tenantOutcomes(t); len(denying) > 0 {

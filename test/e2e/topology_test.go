@@ -18,7 +18,7 @@ import (
 
 // TestTopology uses the files in deploy/topology. A Job waits until two nodes have the same network node.
 func TestTopology(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	const layer = "topology.k8s.aws/network-node-layer-1"
 	files := filepath.Join("..", "..", "deploy", "topology")
 	s := newEnvFrom(t, "testdata", stack.Options{

@@ -21,7 +21,7 @@ import (
 // TestUpgrade replaces the manager of the last release by the current one, while one gang is running and the nodes of
 // another one boot, and then rolls back in the same situation. Nothing may be evicted, or launched twice.
 func TestUpgrade(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	dir := checkOut(t, releases.Last)
 	bin, _ := outputDirs(t)
 	released, current := buildRelease(t, dir), filepath.Join(bin, "capmgr")
@@ -102,7 +102,6 @@ func checkOut(t *testing.T, version string) string {
 
 func buildRelease(t *testing.T, dir string) (program string) {
 	t.Helper()
-	defer takeProcessor()()
 	cmd := exec.CommandContext(t.Context(), "go", "-C", dir, "build", "-trimpath", "-ldflags=-s -w", "./cmd/capmgr")
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0", "GOWORK=off", "GOFLAGS=-buildvcs=false "+os.Getenv("GOFLAGS"))
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -113,7 +112,7 @@ func buildRelease(t *testing.T, dir string) (program string) {
 
 // TestUpgradeOfInstallation follows the documentation in clusters with the objects of earlier versions, or with none.
 func TestUpgradeOfInstallation(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	t.Run("last release", func(t *testing.T) {
 		dir, b := checkOut(t, releases.Last), startControlPlane(t)
 		b.helm(t, "install", "capmgr", filepath.Join(dir, "deploy", "chart"), "--create-namespace", "--set=replicas=3")

@@ -23,7 +23,7 @@ import (
 // TestVolumes runs gangs whose claims wait for their first consumer. kube-controller-manager binds the claims, and a
 // provisioner of the test creates new volumes.
 func TestVolumes(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s := newEnv(t)
 	for _, node := range []string{"a", "b"} {
 		if err := s.AddNode(t.Context(), node, "8", "32Gi", 0); err != nil {

@@ -17,7 +17,7 @@ import (
 
 // TestWebhookDown checks that pods and RayJobs can be created while the webhook is down (KAI-Scheduler#883).
 func TestWebhookDown(t *testing.T) {
-	t.Parallel()
+	inParallel(t)
 	s, err := startRayEnv(t.Context(), t.TempDir(), "")
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +80,6 @@ func TestWebhookDown(t *testing.T) {
 // TestWebhookOwners checks that a pod gets the queue of its owner, whatever its own labels are, and that pods
 // without an existing owner are unchanged.
 func TestWebhookOwners(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "forged")
 	rc := cpuRayCluster("forged", "rc", "open", 1, 1, 1)
 	rc.Spec.WorkerGroupSpecs[0].Template.Labels = map[string]string{v1alpha1.QueueLabel: "tight"}

@@ -34,7 +34,6 @@ func preemptor(queue, cpu string) *corev1.Pod {
 // TestWorkersGiveWayByName lets a pod take the place of two of four workers. The idle one and the youngest busy one
 // are drained and deleted by name. When the limit is raised, the desired replicas are restored.
 func TestWorkersGiveWayByName(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "by-name")
 	s.createQueue(t, "by-name", 2600) // a head and four workers
 	s.create(t, cpuRayCluster("by-name", "rc", "by-name", 4, 1, 8))
@@ -94,7 +93,6 @@ func TestWorkersGiveWayByName(t *testing.T) {
 // TestReadyWithGrantedReplicas checks that a RayCluster that exceeds its queue becomes ready with fewer replicas.
 // KubeRay considers a cluster ready when all replicas run (kuberay#4066).
 func TestReadyWithGrantedReplicas(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "small")
 	s.create(t, cpuRayCluster("small", "rc", "tight", 4, 2, 8))
 	s.waitForReady(t, "small", "rc", time.Minute)
@@ -133,7 +131,6 @@ func (s *testEnv) waitForScheduled(
 // TestFieldConflictWithGitOps has a GitOps tool that keeps writing replicas (kuberay#4149). It alternates between two
 // numbers, because the webhook would absorb a repetition of the same one.
 func TestFieldConflictWithGitOps(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "gitops")
 	s.createQueue(t, "gitops", 1600) // a head and two workers
 	sync := func(replicas int32) {
@@ -191,7 +188,6 @@ func TestFieldConflictWithGitOps(t *testing.T) {
 // TestRayAutoscalerLimit checks that maxReplicas is lowered to what the queue allows, so that Ray's autoscaler does not
 // request more (kuberay#5002), and that a group which cannot grow has a scale gate (kuberay#5233).
 func TestRayAutoscalerLimit(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "autoscaler")
 	s.createQueue(t, "autoscaler", 2100) // a head and three workers
 	rc := cpuRayCluster("autoscaler", "rc", "autoscaler", 1, 1, 20)
@@ -280,7 +276,6 @@ func TestRayAutoscalerLimit(t *testing.T) {
 
 // TestMultiHostReplica checks that all hosts of a replica are removed together (kuberay#3552).
 func TestMultiHostReplica(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "hosts")
 	s.createQueue(t, "hosts", 3600) // a head and three replicas
 	rc := cpuRayCluster("hosts", "rc", "hosts", 3, 1, 4)
@@ -309,7 +304,6 @@ func TestMultiHostReplica(t *testing.T) {
 // TestSuspendIdleCluster checks that an idle RayCluster is scaled to its minimum and then suspended (ray#63452). Its
 // head answers only with the token of KubeRay.
 func TestSuspendIdleCluster(t *testing.T) {
-	t.Parallel()
 	s := sharedRayEnv(t, "idle")
 	rc := cpuRayCluster("idle", "rc", "open", 3, 1, 4)
 	rc.Annotations = map[string]string{v1alpha1.IdleTimeoutAnnotation: "2s"}
@@ -346,7 +340,6 @@ func TestSuspendIdleCluster(t *testing.T) {
 
 // TestIdleSuspend has a RayCluster that Ray's autoscaler has suspended.
 func TestIdleSuspend(t *testing.T) {
-	t.Parallel()
 	if sharedKubeRay != "" {
 		t.Skip("spec.idleSuspend requires KubeRay 1.8")
 	}
