@@ -37,7 +37,6 @@ func TestGrowingWorkerGroup(t *testing.T) {
 		"plain": func(*rayv1.RayCluster) {},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			s.logStateOnFailure(t, name)
 			s.create(t, &corev1.Namespace{ObjectMeta: objectMeta("", name)})
 			rc := gpuRayCluster(name, "rc", name, 0)
