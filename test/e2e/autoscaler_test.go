@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -256,6 +257,9 @@ func TestExternalAutoscalers(t *testing.T) {
 	inParallel(t)
 	b := newAutoscalerEnv(t)
 	t.Run("scenarios", func(t *testing.T) {
+		// With t.Parallel, the subtests would queue behind other tests while this cluster keeps running.
+		var running sync.WaitGroup
+		defer running.Wait()
 		for name, test := range map[string]func(*testing.T){
 			"provisioning request": b.usesProvisioningRequest,
 			"two node groups":      b.requestsTwoGroups,
@@ -272,7 +276,7 @@ func TestExternalAutoscalers(t *testing.T) {
 			"unschedulable pods without an autoscaler": b.signalTimesOut,
 			"idle node of a waiting gang":              b.protectsIdleNodes,
 		} {
-			t.Run(name, func(t *testing.T) { t.Parallel(); test(t) })
+			running.Go(func() { t.Run(name, test) })
 		}
 	})
 	t.Run("restart of capmgr", b.continuesAfterRestart)
