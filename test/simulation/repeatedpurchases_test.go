@@ -27,10 +27,12 @@ type repeatedPurchase struct {
 type sharedNodes map[string]*group
 
 // reservedNodes returns the names of the nodes that open CapacityRequests reserve for a gang. For an elastic gang, it adds the names of
-// the requests, which stand for all of their nodes. Other gangs may be promised what its minimum leaves of these.
+// the requests, which stand for all of their nodes. Other gangs may be promised what its minimum leaves of these. It also adds them for
+// a gang that was evicted, which may have passed its nodes on when it started elsewhere.
 func (w *world) reservedNodes(of *gang) (nodes []string) {
+	mayPassOn := of.desired > of.gpus || w.evictions[of.uid] > 0
 	for _, r := range w.requests.list() {
-		if of.desired > of.gpus && isOpen(r) && r.Spec.Gang.UID == of.uid {
+		if mayPassOn && isOpen(r) && r.Spec.Gang.UID == of.uid {
 			nodes = append(nodes, r.Name)
 		}
 	}
