@@ -13,7 +13,7 @@ import (
 
 // checkBind checks the node and the queue of a pod that was just bound.
 func (w *world) checkBind(p *corev1.Pod) {
-	w.lostGPUs[gangNameOf(p)] = max(0, w.lostGPUs[gangNameOf(p)]-gpusOf(p))
+	w.lostGPUs[workloadOf(p)] = max(0, w.lostGPUs[workloadOf(p)]-gpusOf(p))
 	for _, g := range w.gangs() { // it may lose a pod before the next check of durations
 		w.wasComplete[g.uid] = w.wasComplete[g.uid] || g.isComplete()
 	}

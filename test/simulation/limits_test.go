@@ -113,17 +113,23 @@ func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
 	}
 }
 
-// replacesLostPods reports whether a gang buys no more GPUs than it has lost. The limits of its queue do not apply then.
+// replacesLostPods reports whether a workload buys no more GPUs than it has lost. The limits of its queue do not apply then.
 func (w *world) replacesLostPods(next *v1alpha1.CapacityRequest) bool {
 	g := w.gangOf(next.Spec.Gang.UID)
-	if g == nil || w.lostGPUs[g.name] == 0 {
+	if g == nil || w.lostGPUs[g.workload] == 0 {
 		return false
 	}
-	bought, _ := w.pendingCapacity(g)
+	var bought int64
+	for _, other := range w.gangs() {
+		if other.uid == g.uid || (other.workload == g.workload && other.boundPods == 0) {
+			pending, _ := w.pendingCapacity(other)
+			bought += pending
+		}
+	}
 	for _, n := range next.Spec.Nodes {
 		bought += int64(n.Count) * w.groups[n.NodeGroup].shape.GPUs * 1000
 	}
-	return bought <= w.lostGPUs[g.name]
+	return bought <= w.lostGPUs[g.workload]
 }
 
 // purchases are the nodes bought for a queue.

@@ -170,3 +170,28 @@ func TestBrokenImage(t *testing.T) {
 		}
 	}
 }
+
+// TestLostReplicasReturnAboveTheLimit starts a service on a warm node, which is lost and cannot be bought again.
+func TestLostReplicasReturnAboveTheLimit(t *testing.T) {
+	makeCheckers(t)
+	w := crashTest{
+		world: func(w *world) {
+			withTwoPrices(w)
+			w.groups["g1"].min = 1
+			w.config.NodeGroups[1].MinNodes = 1
+			w.allowPurchases("q0", &v1alpha1.Scaling{MaxGPUs: new(int32(2))})
+		},
+		events: map[time.Duration]func(*world){
+			5 * time.Minute: func(w *world) { w.createDeployment("web", "q0", 3) },
+			replacementsBegin: func(w *world) {
+				w.isTroubled = true
+				g := w.groups["g1"]
+				g.instances[0].terminates, g.lastLost, g.outOfCapacityUntil = time.Now(), time.Now(), time.Now().Add(10*time.Minute)
+			},
+		},
+		end: replacementsBegin + 10*time.Minute,
+	}.run(t, 0, noFault)
+	if launches := w.groups["g0"].serial; len(w.violations) > 0 || launches != 3 {
+		t.Fatalf("%s\ngot %d small nodes, want one for each of 3 replicas\n%s", strings.Join(w.violations, "\n"), launches, w.logText())
+	}
+}

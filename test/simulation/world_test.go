@@ -89,7 +89,7 @@ type world struct {
 	overLimit    []limitViolation
 	repeated     []repeatedPurchase
 	sharedNodes  map[string]sharedNodes // by request
-	lostGPUs     map[string]int64       // These are the thousandths that each gang has lost with nodes, and not yet got back.
+	lostGPUs     map[string]int64       // These are the thousandths that each workload has lost with nodes, and not yet got back.
 	lastEviction map[string]time.Time   // when pods of a queue were last evicted
 	gaveWay      map[string]time.Time   // This has when a plan last let an instance give way to waiting work.
 	evictions    map[types.UID]int      // by gang
@@ -200,7 +200,7 @@ func (w *world) collectGarbage() {
 	for _, p := range w.pods.list() {
 		deleted := p.Spec.NodeName != "" && w.nodes.get("/"+p.Spec.NodeName) == nil
 		if deleted && !w.hanging[p.UID] { // A pod that hangs has been counted already.
-			w.lostGPUs[gangNameOf(p)] += gpusOf(p)
+			w.lostGPUs[workloadOf(p)] += gpusOf(p)
 		}
 		if deleted || p.DeletionTimestamp != nil &&
 			time.Since(p.DeletionTimestamp.Time) > podGrace && !w.hanging[p.UID] {
