@@ -9,8 +9,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // NewCheckCommand returns the command that validates a configuration file.
@@ -66,10 +66,10 @@ func unlimitedNodePools(c *v1alpha1.Config) (warnings []string) {
 	if s.DefaultPurchaseLimits == nil {
 		return nil
 	}
-	defaults := scaling.QueueLimits{PurchaseLimits: *s.DefaultPurchaseLimits}
+	defaults := limits.Settings{PurchaseLimits: *s.DefaultPurchaseLimits}
 	for _, g := range c.NodeGroups {
 		isLimited := g.MaxNodes != nil || defaults.Excludes(g.Name)
-		for kind := range scaling.NumLimitKinds {
+		for kind := range limits.NumKinds {
 			_, ofQueue := kind.OfQueue(s.DefaultPurchaseLimits, g.Name)
 			_, ofCluster := kind.OfCluster(&s.Limits)
 			isLimited = isLimited || ofQueue || ofCluster

@@ -10,24 +10,24 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // addScalingLimits adds the scaling limits that apply to the queue. config is nil if it could not be read.
 func (e *queueExplanation) addScalingLimits(path []string, queues map[string]*queuev2.Queue, config *v1alpha1.Config) {
 	s := snapshotOfLimits(path, queues, config)
-	settings := slices.Collect(scaling.AllLimitsOf(s, path))
+	settings := slices.Collect(limits.SettingsOf(s, path))
 	if config != nil && len(config.NodeGroups) == 0 {
 		e.addNoPurchases("the configuration has no node groups")
-		settings = slices.DeleteFunc(settings, func(l scaling.QueueLimits) bool { return l.Source == scaling.InDefaults })
+		settings = slices.DeleteFunc(settings, func(l limits.Settings) bool { return l.Source == limits.InDefaults })
 	} else if config != nil && len(settings) == 0 {
 		e.addNoPurchases("it has no annotation " + v1alpha1.ScalingAnnotation + ", and no scaling in the configuration")
 	}
 	for k := range settings {
 		e.addScaling(&settings[k])
 	}
-	for kind := range scaling.NumLimitKinds {
+	for kind := range limits.NumKinds {
 		if value, isSet := kind.OfCluster(&s.Limits); isSet {
 			e.addScalingLimit(kind, value, limitPlace{prefix: "limits.", name: "configuration"})
 		}
@@ -56,24 +56,24 @@ type limitPlace struct {
 	isDefault    bool
 }
 
-func placeOf(l *scaling.QueueLimits) limitPlace {
+func placeOf(l *limits.Settings) limitPlace {
 	switch l.Source {
-	case scaling.InAnnotation:
+	case limits.InAnnotation:
 		return limitPlace{name: "annotation " + v1alpha1.ScalingAnnotation + " of queue " + l.Queue}
-	case scaling.InBudgetAnnotation:
+	case limits.InBudgetAnnotation:
 		return limitPlace{name: "annotation " + v1alpha1.MaxMonthlyCostAnnotation + " of queue " + l.Queue}
-	case scaling.InDefaults:
+	case limits.InDefaults:
 		return limitPlace{prefix: "defaults.scaling.", name: "configuration", isDefault: true}
 	}
 	return limitPlace{prefix: "queues." + l.Queue + ".scaling.", name: "configuration"}
 }
 
-func (e *queueExplanation) addScaling(l *scaling.QueueLimits) {
+func (e *queueExplanation) addScaling(l *limits.Settings) {
 	place := placeOf(l)
 	if l.Invalid != "" {
 		e.Notes = append(e.Notes, fmt.Sprintf("No nodes are bought for it, because the %s is invalid: %s", place.name, l.Invalid))
 	}
-	for kind := range scaling.NumLimitKinds {
+	for kind := range limits.NumKinds {
 		if value, isSet := kind.OfQueue(&l.PurchaseLimits, ""); isSet {
 			e.addScalingLimit(kind, value, place)
 		}
@@ -87,25 +87,25 @@ func (e *queueExplanation) addScaling(l *scaling.QueueLimits) {
 }
 
 // addScalingLimit adds a limit, and notes if it is too low to be useful.
-func (e *queueExplanation) addScalingLimit(kind scaling.LimitKind, value int64, place limitPlace) {
+func (e *queueExplanation) addScalingLimit(kind limits.Kind, value int64, place limitPlace) {
 	field, unit := place.prefix+kind.Field(), kind.Unit()
 	text := unit.Value(value)
-	if unit == scaling.DollarsPerHour || unit == scaling.DollarsPerMonth { // The amount must not be rounded.
+	if unit == limits.DollarsPerHour || unit == limits.DollarsPerMonth { // The amount must not be rounded.
 		text = v1alpha1.Dollars(value).String()
 	}
 	addLimit(e, field, &text, place.name)
 	remedy := "Raise that limit"
-	if place.isDefault && kind != scaling.MaxMonthlyCost {
+	if place.isDefault && kind != limits.MaxMonthlyCost {
 		remedy = fmt.Sprintf("To replace the defaults, give the queue a limit of its own: "+
 			"kubectl annotate queues.scheduling.run.ai %s %s='{maxGPUs: %.0f}'", e.Name, v1alpha1.ScalingAnnotation, max(1, e.QuotaGPUs))
 	}
 	switch {
 	case value == 0:
 		e.addNoPurchases(fmt.Sprintf("%s in the %s is 0. %s", field, place.name, remedy))
-	case unit == scaling.DollarsPerHour && e.cheapest != nil && value < e.cheapest.HourlyPrice.Micros():
+	case unit == limits.DollarsPerHour && e.cheapest != nil && value < e.cheapest.HourlyPrice.Micros():
 		e.addNoPurchases(fmt.Sprintf("%s in the %s is %s, but the cheapest node, from node group %s, costs %s dollars per hour. "+
 			"Raise that limit", field, place.name, text, e.cheapest.Name, e.cheapest.HourlyPrice))
-	case unit == scaling.GPUs && float64(value) < e.QuotaGPUs*1000:
+	case unit == limits.GPUs && float64(value) < e.QuotaGPUs*1000:
 		e.belowQuota = append(e.belowQuota, fmt.Sprintf("%s in the %s is %s. %s", field, place.name, text, remedy))
 	}
 }

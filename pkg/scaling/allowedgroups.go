@@ -5,12 +5,13 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // OffersOf returns the offers that a queue and all of its ancestors allow. See OffersFor for their order.
 func (m *Market) OffersOf(path []string) (offers []Offer, ranked bool) {
 	offers, _ = m.OffersFor(nil)
-	settings := m.Limits.limitsAlong(path)
+	settings := m.Limits.SettingsAlong(path)
 	for k := range settings {
 		switch limits := &settings[k]; {
 		case len(limits.NodeGroups) == 0:
@@ -33,7 +34,7 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *placement.Sear
 	for _, o := range p.offers {
 		switch {
 		case o.Unavailable != Available || o.Template.Allocatable.MilliGPU > 0 || o.Group.Price >= p.priceOf(than):
-		case p.gang.Minimum.MilliGPU > 0 && p.Limits.exceeded(p.queues, o.Group, 1) != nil:
+		case p.gang.Minimum.MilliGPU > 0 && p.Limits.Refusal(p.queues, o.Group, 1) != nil:
 		case p.Nodes.IsShunned(pod, &placement.Node{Node: o.Template, Availability: placement.Purchased}):
 		case p.isTooSmall(o), s.HasTopology() && p.Nodes.Excludes(pod, &placement.Node{Node: p.expectedNode(o)}, s):
 		default:
@@ -48,8 +49,8 @@ func (p *Purchase) cheaperGroup(pod *snapshot.Pod, than Offer, s *placement.Sear
 // isTooSmall reports whether the gang's pods without GPUs need more nodes from an offer than the queue may ever have.
 func (p *Purchase) isTooSmall(o Offer) bool {
 	most := o.Group.Max
-	for limits := range AllLimitsOf(p.Snapshot, p.queues) {
-		if n, limited := limits.MaxNodes[o.Group.Name]; limited {
+	for settings := range limits.SettingsOf(p.Snapshot, p.queues) {
+		if n, limited := settings.MaxNodes[o.Group.Name]; limited {
 			most = min(most, n)
 		}
 	}

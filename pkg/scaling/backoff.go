@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/util/backoff"
 )
 
@@ -119,7 +120,7 @@ func (o *Offer) backOff(now time.Time) {
 		case o.reserved == nil || !now.Before(endOfPause(f, o.Group.LaunchFailures)):
 		case f.Cause != snapshot.InsufficientCapacity && f.Cause != snapshot.QuotaExceeded, !f.RememberedUntil.IsZero():
 			o.reserved = nil
-		case f.Requested <= o.reserved.Max-liveInstances(o.Group) && now.Before(retry):
+		case f.Requested <= o.reserved.Max-limits.LiveInstances(o.Group) && now.Before(retry):
 			o.reserved, o.Until = nil, retry
 		}
 	}
@@ -146,7 +147,7 @@ func (o *Offer) offerDelivered(now time.Time) {
 		o.RetryAt = from
 	default:
 		o.delivered = new(*o.Group)
-		o.delivered.Max = min(o.Group.Max, liveInstances(o.Group)+most)
+		o.delivered.Max = min(o.Group.Max, limits.LiveInstances(o.Group)+most)
 	}
 }
 

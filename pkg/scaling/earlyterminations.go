@@ -5,12 +5,13 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // NodesToTerminateEarly returns the steps that terminate empty nodes before their idle time is over, because they count against a limit
 // that keeps work waiting. These are the nodes that a Room frees, and the cordoned nodes in groups that have reached a limit. planned has
 // the other terminations of the decision.
-func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, planned []plan.Step) (steps []plan.Step) {
+func (m *Market) NodesToTerminateEarly(room Room, reached []*limits.Exceeded, planned []plan.Step) (steps []plan.Step) {
 	s := m.Snapshot
 	if len(room.Freed) == 0 && !slices.ContainsFunc(m.Nodes.Notable, func(n *snapshot.Node) bool { return n.Cordoned }) {
 		return nil
@@ -25,8 +26,8 @@ func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, plan
 		if !MayShrink(g) {
 			continue
 		}
-		isAtLimit := slices.ContainsFunc(reached, func(l *ExceededLimit) bool {
-			return l.Group != nil && l.Group.Name == g.Name && l.countsExistingNodes()
+		isAtLimit := slices.ContainsFunc(reached, func(l *limits.Exceeded) bool {
+			return l.Group != nil && l.Group.Name == g.Name && l.CountsExistingNodes()
 		})
 		left := slices.DeleteFunc(slices.Clone(g.Instances), func(i snapshot.Instance) bool { return !countsForMinimum(i) || isPlanned[i.ID] })
 		removable := len(left) - g.Min
@@ -49,9 +50,4 @@ func (m *Market) NodesToTerminateEarly(room Room, reached []*ExceededLimit, plan
 		}
 	}
 	return steps
-}
-
-// countsExistingNodes reports whether terminating nodes could bring a purchase within the limit.
-func (e *ExceededLimit) countsExistingNodes() bool {
-	return e.Kind.countsExistingNodes() && e.Allowed > 0
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/journal"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 func TestTake(t *testing.T) {
@@ -18,7 +19,7 @@ func TestTake(t *testing.T) {
 		build func(fixture) *snapshot.NodeGroup
 		queue string
 		count int
-		want  *scaling.ExceededLimit
+		want  *limits.Exceeded
 	}{
 		"within all limits": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits = unlimited
@@ -34,7 +35,7 @@ func TestTake(t *testing.T) {
 			f.instance(g, time.Minute).State = snapshot.InstanceTerminating
 			f.openRequest("x", g, 0, 1)
 			return g
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 3, Allowed: 4}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxNodesOfGroup, Used: 3, Allowed: 4}},
 		"maximum of the node group: launched instances count before they are listed": {func(
 			f fixture,
 		) *snapshot.NodeGroup {
@@ -42,7 +43,7 @@ func TestTake(t *testing.T) {
 			g := f.group("g5", 0, 2)
 			f.openRequest("x", g, 0, 2, "i-new-1", "i-new-2")
 			return g
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 2, Allowed: 2}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.MaxNodesOfGroup, Used: 2, Allowed: 2}},
 		"maximum of the node group: the desired size counts if another client has raised it": {func(
 			f fixture,
 		) *snapshot.NodeGroup {
@@ -51,7 +52,7 @@ func TestTake(t *testing.T) {
 			f.instance(g, time.Minute)
 			g.Desired = 3
 			return g
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 3, Allowed: 4}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxNodesOfGroup, Used: 3, Allowed: 4}},
 		"limit of the provider: the nodes of other groups count by their size": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits = unlimited
 			g, large := f.group("g5", 0, 8), f.group("large", 0, 8)
@@ -60,24 +61,24 @@ func TestTake(t *testing.T) {
 			f.node(g)
 			f.openRequest("x", large, 0, 1)
 			return g
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup, Used: 1, Allowed: 2, ProviderLimit: "GPUs"}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxNodesOfGroup, Used: 1, Allowed: 2, ProviderLimit: "GPUs"}},
 		"nodes of the cluster": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits, f.Limits.MaxNodes = unlimited, new(2)
 			f.node(f.group("other", 0, 4))
 			return f.group("g5", 0, 4)
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfCluster, Used: 1, Allowed: 2}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxNodesOfCluster, Used: 1, Allowed: 2}},
 		"cost of the cluster": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits, f.Limits.MaxHourlyCost = unlimited, new(snapshot.Dollars(2_000_000))
 			g := f.group("g5", 0, 4)
 			f.node(g)
 			return g
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxHourlyCost, Used: int64(price), Allowed: 2_000_000}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.MaxHourlyCost, Used: int64(price), Allowed: 2_000_000}},
 		"GPUs of the queue": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(2))}
 			g := f.group("g5", 0, 4)
 			f.gang("x", "a", f.node(g))
 			return g
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 2000}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 2000}},
 		"GPUs of the queue: pods on nodes that are kept warm for another queue count": {func(
 			f fixture,
 		) *snapshot.NodeGroup {
@@ -89,7 +90,7 @@ func TestTake(t *testing.T) {
 			b := f.openRequest("warm", g, 0, 2, n.InstanceID)
 			b.Warm, b.Queue = true, "b"
 			return g
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 1000}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 1000}},
 		"GPUs of the queue: pods on its own warm nodes do not count twice": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(2))}
 			g := f.group("g5", 0, 4)
@@ -102,20 +103,20 @@ func TestTake(t *testing.T) {
 		"no GPUs for the queue": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(0))}
 			return f.group("g5", 0, 4)
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a"}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "a"}},
 		"GPUs of an ancestor: those of its other descendants count": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(1))}
 			g := f.group("g5", 0, 4)
 			f.gang("x", "a/other", f.node(g))
 			return g
-		}, "a/b", 1, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 1000}},
+		}, "a/b", 1, &limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "a", Used: 1000, Allowed: 1000}},
 		"requested nodes count before pods run there": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(2))}
 			g := f.group("g5", 0, 4)
 			f.gang("x", "a")
 			f.openRequest("x", g, 0, 2)
 			return g
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "a", Used: 2000, Allowed: 2000}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "a", Used: 2000, Allowed: 2000}},
 		"requested nodes with pods count once (kubernetes/autoscaler#9805)": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxGPUs: new(int64(2))}
 			g := f.group("g5", 0, 4)
@@ -137,19 +138,19 @@ func TestTake(t *testing.T) {
 			g := f.group("g5", 0, 4)
 			f.gang("x", "a", f.node(g))
 			return g
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxNodesOfQueue, Queue: "a", Used: 1, Allowed: 2}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxNodesOfQueue, Queue: "a", Used: 1, Allowed: 2}},
 		"cost of the queue": {func(f fixture) *snapshot.NodeGroup {
 			f.PurchaseLimits["a"] = snapshot.PurchaseLimits{MaxHourlyCost: new(snapshot.Dollars(1_500_000))}
 			return f.group("g5", 0, 4)
-		}, "a", 2, &scaling.ExceededLimit{Kind: scaling.MaxHourlyCost, Queue: "a", Allowed: 1_500_000}},
+		}, "a", 2, &limits.Exceeded{Kind: limits.MaxHourlyCost, Queue: "a", Allowed: 1_500_000}},
 		"nothing is bought without limits": {func(f fixture) *snapshot.NodeGroup {
 			return f.group("g5", 0, 4)
-		}, "a", 1, &scaling.ExceededLimit{Kind: scaling.NotConfigured, Queue: "a"}},
+		}, "a", 1, &limits.Exceeded{Kind: limits.NotConfigured, Queue: "a"}},
 		"default limits": {func(f fixture) *snapshot.NodeGroup {
 			f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxGPUs: new(int64(1))}
 			return f.group("g5", 0, 4)
-		}, "a", 2, &scaling.ExceededLimit{
-			Kind: scaling.MaxGPUsOfQueue, Queue: "a", Source: scaling.InDefaults, Allowed: 1000,
+		}, "a", 2, &limits.Exceeded{
+			Kind: limits.MaxGPUsOfQueue, Queue: "a", Source: limits.InDefaults, Allowed: 1000,
 		}},
 		"limits of an ancestor replace the default ones": {func(f fixture) *snapshot.NodeGroup {
 			f.DefaultPurchaseLimits = &snapshot.PurchaseLimits{MaxGPUs: new(int64(0))}
@@ -163,8 +164,8 @@ func TestTake(t *testing.T) {
 			if test.want != nil {
 				test.want.Group, test.want.Count = g, test.count
 			}
-			got := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf,
-				&scaling.Occupancy{}).Take(pathOf(test.queue), g, test.count)
+			got := limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf,
+				&limits.Occupancy{}).Take(pathOf(test.queue), g, test.count)
 			if diff := cmp.Diff(test.want, got); diff != "" {
 				t.Errorf("-want +got:\n%s", diff)
 			}
@@ -202,12 +203,12 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 			f := newFixture()
 			g := f.group("g5", 0, 100)
 			f.RecentPurchases, f.Limits.MaxNewNodesPerHour = test.recent, &test.allowed
-			l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
+			l := limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf, &limits.Occupancy{})
 			if e := l.Take(nil, g, test.taken); e != nil {
 				t.Fatalf("take the first %d nodes: %+v", test.taken, e)
 			}
-			want := &scaling.ExceededLimit{
-				Kind: scaling.MaxNewNodesPerHour, Group: g, Count: 1,
+			want := &limits.Exceeded{
+				Kind: limits.MaxNewNodesPerHour, Group: g, Count: 1,
 				Used: test.used, Allowed: int64(test.allowed), Until: test.until,
 			}
 			if test.ok {
@@ -231,15 +232,15 @@ func TestMaxNewNodesPerHourOfQueue(t *testing.T) {
 		{At: now.Add(-40 * time.Minute), Nodes: 2, Queue: "a/b"},
 		{At: now.Add(-30 * time.Minute), Nodes: 2, Queue: "a"},
 	}
-	l := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
+	l := limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf, &limits.Occupancy{})
 	if e := l.Take(pathOf("d"), g, 9); e != nil {
 		t.Errorf("buy for another queue: %+v", e)
 	}
 	if e := l.Take(pathOf("a/c"), g, 1); e != nil {
 		t.Errorf("buy within the limit: %+v", e)
 	}
-	want := &scaling.ExceededLimit{
-		Kind: scaling.MaxNewNodesPerHour, Queue: "a", Group: g, Count: 1,
+	want := &limits.Exceeded{
+		Kind: limits.MaxNewNodesPerHour, Queue: "a", Group: g, Count: 1,
 		Used: 5, Allowed: 5, Until: now.Add(20 * time.Minute),
 	}
 	if diff := cmp.Diff(want, l.Take(pathOf("a/b"), g, 1)); diff != "" {
@@ -257,7 +258,7 @@ func TestNodeGroupsAreInherited(t *testing.T) {
 	f.PurchaseLimits = map[string]snapshot.PurchaseLimits{
 		"a": {NodeGroups: []string{"x", "y"}}, "a/listed": {NodeGroups: []string{"z", "y", "x"}}, "a/entry": {}, "entry": {},
 	}
-	market := scaling.NewMarket(f.Snapshot, nil, nil, pathOf, &scaling.Occupancy{})
+	market := scaling.NewMarket(f.Snapshot, nil, nil, pathOf, &limits.Occupancy{})
 	for queue, want := range map[string]string{
 		"a": "xy", "a/other": "xy", "a/entry": "xy", "a/listed": "yx", "entry": "xyz", "other": "z", "annotated": "z",
 	} {
@@ -294,8 +295,8 @@ func TestLimitsAreKept(t *testing.T) {
 			MaxHourlyCost: new(snapshot.Dollars(rapid.Int64Range(0, 6_000_000).Draw(t, "default maxHourlyCost"))),
 		}
 		undone := &journal.Journal{}
-		expected := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
-		tested := scaling.NewLimits(f.Snapshot, undone, pathOf, &scaling.Occupancy{})
+		expected := limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf, &limits.Occupancy{})
+		tested := limits.NewAccount(f.Snapshot, undone, pathOf, &limits.Occupancy{})
 		nodes, total, gpus := map[string]int{}, 0, map[string]int64{}
 		for range rapid.IntRange(0, 20).Draw(t, "purchases") {
 			path := pathOf(rapid.SampledFrom(queues).Draw(t, "queue"))

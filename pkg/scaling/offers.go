@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Offer is what a node group could provide in one zone.
@@ -80,7 +81,7 @@ func Offers(s *snapshot.Snapshot) []Offer {
 
 func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	if g.OnlyReserved() {
-		g = withoutPrice(g)
+		g = limits.WithoutPrice(g)
 	}
 	o := Offer{Group: g, Template: g.Template, BootTime: g.ExpectedBootTime}
 	switch {
@@ -95,49 +96,6 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 		o.backOff(now)
 	}
 	return o
-}
-
-// memberCount returns how many instances a group has, including the instances that open requests are about to launch. If the group's
-// desired size is larger, another client is scaling the group up, and the desired size counts instead.
-func memberCount(s *snapshot.Snapshot, g *snapshot.NodeGroup) int {
-	n := liveInstances(g)
-	for _, b := range s.CapacityRequests {
-		for _, part := range b.Nodes {
-			if part.Group == g.Name {
-				n += unlisted(s, g, b, part)
-			}
-		}
-	}
-	return max(n, g.Desired)
-}
-
-// liveInstances returns how many instances of a group are not being terminated.
-func liveInstances(g *snapshot.NodeGroup) (n int) {
-	for _, i := range g.Instances {
-		if i.State != snapshot.InstanceTerminating {
-			n++
-		}
-	}
-	return n
-}
-
-// unlisted returns how many nodes of a request the cloud does not list yet.
-func unlisted(
-	s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest, part snapshot.RequestedNodes,
-) int {
-	n := part.Count
-	for _, id := range part.Instances {
-		if g.Instance(id) != nil || !mayBeUnlisted(s, g, b) {
-			n--
-		}
-	}
-	return max(0, n)
-}
-
-// mayBeUnlisted reports whether an instance of a request may exist although the cloud does not list it.
-func mayBeUnlisted(s *snapshot.Snapshot, g *snapshot.NodeGroup, b *snapshot.CapacityRequest) bool {
-	return g.ObservationError != "" ||
-		(!g.HidesInstances && s.Now.Sub(b.BootingSince()) < s.ListingDelay())
 }
 
 // Upcoming returns the nodes that are on their way, as they will be once they are usable. This covers booting instances, and requested
@@ -169,7 +127,7 @@ func Upcoming(s *snapshot.Snapshot) []placement.Upcoming {
 				if part.Group != g.Name {
 					continue
 				}
-				for k := range unlisted(s, g, b, part) {
+				for k := range limits.Unlisted(s, g, b, part) {
 					add(requestedNodeName(b.Request, g, part.Zone, k), "", part.Zone, b.BootingSince().Add(g.ExpectedBootTime))
 				}
 			}

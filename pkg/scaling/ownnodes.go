@@ -17,7 +17,7 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 			continue
 		}
 		nodes := leastNodes(request, o)
-		if more := nodes - p.requested(o); nodes == 0 || (more > 0 && p.Limits.exceeded(p.queues, o.Group, more) != nil) {
+		if more := nodes - p.requested(o); nodes == 0 || (more > 0 && p.Limits.Refusal(p.queues, o.Group, more) != nil) {
 			continue
 		}
 		waiting := float64(request.MilliGPU) / float64(o.Template.Allocatable.MilliGPU)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Progress describes the state of an open CapacityRequest.
@@ -68,7 +69,7 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 		for _, id := range part.Instances {
 			i := g.Instance(id)
 			switch {
-			case i == nil && mayBeUnlisted(s, g, b):
+			case i == nil && limits.MayBeUnlisted(s, g, b):
 			case i == nil || i.IsGoing() || willBeInterrupted(s, i):
 				p.Lost = append(p.Lost, id)
 			case isUsable(s, i):

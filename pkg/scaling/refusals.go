@@ -4,13 +4,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Refusal says why a node group cannot provide nodes for some pods.
 type Refusal struct {
 	Offer *Offer
 	// Limit is the limit that blocks the purchase, or nil if there is none.
-	Limit *ExceededLimit
+	Limit *limits.Exceeded
 	// Resource is what the group's nodes have too little of. It is snapshot.NumDimensions if they are large enough.
 	Resource snapshot.Dimension
 	// Mismatch is the message of the filter that rejects the pods. It is empty if all filters pass.
@@ -40,7 +41,7 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||
 			o.Unavailable != Available
 		if !refused {
-			r.Limit = p.Limits.exceeded(p.queues, o.Group, max(1, leastNodes(gang.Sum(pods), *o)))
+			r.Limit = p.Limits.Refusal(p.queues, o.Group, max(1, leastNodes(gang.Sum(pods), *o)))
 		}
 		if refused || r.Limit != nil {
 			refusals = append(refusals, r)

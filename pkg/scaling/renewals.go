@@ -60,8 +60,7 @@ func (p *Purchase) Replace(n *snapshot.Node, earlier int, savesMoney bool) {
 
 // AddSuccessors is like Add, for pods that replace evicted ones and count instead of them.
 func (p *Purchase) AddSuccessors(pods []*snapshot.Pod, accept func(*placement.Node) bool) *Unavailable {
-	p.Limits.looksAhead = true
-	defer func() { p.Limits.looksAhead = false }()
+	defer p.Limits.LookAhead()()
 	b := p.newBuyer(pods)
 	ok, _ := b.add(func(s placement.Search) (bool, error) { // After an error, the old node simply stays.
 		s.Accept = accept
@@ -151,7 +150,7 @@ func (m *Market) BuyWarmSuccessor(n *snapshot.Node, queue string) (steps []plan.
 		offers[0], offers[k] = offers[k], offers[0]
 	}
 	if old := m.Snapshot.NodeGroup(n.Group); queue != "" && old.Min == 0 {
-		others, _ := m.OffersOf(m.Limits.pathOf(queue))
+		others, _ := m.OffersOf(m.pathOf(queue))
 		offers = append(offers, slices.DeleteFunc(slices.Clone(others), func(o Offer) bool {
 			return o.Group.NeedsPods || o.Group.Price > old.Price || o.Group.InstanceType != old.InstanceType || isSpot(o) != old.IsSpot()
 		})...)
@@ -161,8 +160,8 @@ func (m *Market) BuyWarmSuccessor(n *snapshot.Node, queue string) (steps []plan.
 			w.purchase(m.refOfNode(n), queue, o, 1)
 			return w.steps, false
 		}
-		e := m.Limits.exceeded(nil, o.Group, 1)
-		isLimited = isLimited || (e != nil && e.Kind.countsExistingNodes() && o.Unavailable == Available)
+		e := m.Limits.Refusal(nil, o.Group, 1)
+		isLimited = isLimited || (e != nil && e.Kind.CountsExistingNodes() && o.Unavailable == Available)
 	}
 	return nil, isLimited
 }
@@ -172,10 +171,7 @@ func (m *Market) CountSuccessors(steps []plan.Step) {
 	for _, step := range steps {
 		request, _ := step.(plan.CreateCapacityRequest)
 		for _, part := range request.Purchases {
-			m.Limits.add(nil, m.Snapshot.NodeGroup(part.Group).In(part.Zone), part.Count)
-			for _, u := range m.Limits.along(request.Queue) {
-				u.launches += part.Count
-			}
+			m.Limits.CountSuccessors(request.Queue, m.Snapshot.NodeGroup(part.Group).In(part.Zone), part.Count)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Reserved instances are already paid for. They are used first, and they count as free when offers are compared and limits are checked.
@@ -42,43 +43,12 @@ func (o *Offer) addReservations(now time.Time) {
 	}
 }
 
-// withoutPrice returns a copy of a group with the price that a reserved node counts against the limits.
-func withoutPrice(g *snapshot.NodeGroup) *snapshot.NodeGroup {
-	paid := *g
-	paid.Price = g.NodeCost(true).Limited
-	return &paid
-}
-
-// withRoomFor is like withoutPrice, but also limits the group to the given number of additional instances.
+// withRoomFor is like limits.WithoutPrice, but also limits the group to the given number of additional instances.
 func withRoomFor(g *snapshot.NodeGroup, more int) *snapshot.NodeGroup {
-	paid := withoutPrice(g)
-	paid.Max = min(g.Max, liveInstances(g)+more)
+	paid := limits.WithoutPrice(g)
+	paid.Max = min(g.Max, limits.LiveInstances(g)+more)
 	paid.MaxIsReserved = paid.Max < g.Max
 	return paid
-}
-
-// chargedAs returns the group with the price that one of its instances counts against the limits.
-func chargedAs(g *snapshot.NodeGroup, instance string) *snapshot.NodeGroup {
-	if g.IsReserved(instance) {
-		return withoutPrice(g)
-	}
-	if len(g.Zones) == 0 {
-		return g
-	}
-	if i := g.Instance(instance); i != nil {
-		return g.In(i.Zone)
-	}
-	return g
-}
-
-// reservedOf returns how many of some requested nodes are known to be reserved instances.
-func reservedOf(g *snapshot.NodeGroup, part snapshot.RequestedNodes) (n int) {
-	for _, id := range part.Instances {
-		if g.IsReserved(id) {
-			n++
-		}
-	}
-	return n
 }
 
 func wastesGPUs(pod *snapshot.Pod, o Offer) bool {

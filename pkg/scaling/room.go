@@ -27,8 +27,6 @@ type EmptyNode struct {
 	group *snapshot.NodeGroup
 	// isLeaving is true if the node's termination has begun, but the node still counts against the limits.
 	isLeaving bool
-	// occupants has the gangs whose pods are still leaving the node.
-	occupants []occupant
 }
 
 // EmptyNodes returns the nodes that could be terminated to make room. It leaves out reserved instances, which are paid for anyway, and the
@@ -48,10 +46,10 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 		for _, i := range g.Instances {
 			switch n := idle[i.Node]; {
 			case i.State == snapshot.InstanceReleasing, i.State == snapshot.InstanceDraining && (n != nil || i.Node == ""):
-				nodes = append(nodes, EmptyNode{i, g, true, nil})
+				nodes = append(nodes, EmptyNode{i, g, true})
 			case i.IsGoing() || i.Reserved || n == nil:
 			case isRemovable(n) && !isRequested(s, i.ID) && !inUse(i.ID) && !inUse(i.Node):
-				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned, nil})
+				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned})
 			}
 		}
 	}
@@ -68,8 +66,8 @@ func (m *Market) VacatedNodes(inUse func(name string) bool, isLeaving func(*snap
 			if n == nil || !n.IdleSince.IsZero() || slices.ContainsFunc(n.Pods, stays) || inUse(i.Node) || !m.MayGiveWay(n.Node) {
 				continue
 			}
-			if gangs := m.Limits.occupantsOf(n.Node).gangs; len(gangs) > 0 {
-				nodes = append(nodes, EmptyNode{i, g, false, gangs})
+			if m.Limits.IsCharged(n.Node) {
+				nodes = append(nodes, EmptyNode{i, g, false})
 			}
 		}
 	}
@@ -100,7 +98,7 @@ func SortByUse(nodes []EmptyNode, isKept func(name string) bool) {
 }
 
 // WaitsForRoom reports whether the pods are blocked by a limit that terminating other nodes could resolve.
-func (u *Unavailable) WaitsForRoom() bool { return u.Limit != nil && u.Limit.countsExistingNodes() }
+func (u *Unavailable) WaitsForRoom() bool { return u.Limit != nil && u.Limit.CountsExistingNodes() }
 
 // MakeRoom finds empty nodes whose termination would let the purchase buy nodes for some pods. It prefers the nodes at the start of the
 // list, and returns false if no terminations would help. If it succeeds, the new nodes count against the limits for the rest of the
@@ -149,8 +147,7 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
 // is only tried out, and the caller must roll back.
 func (p *Purchase) AddLater(pods []*snapshot.Pod) *Unavailable {
 	p.IgnoreBackoffs()
-	p.Limits.looksAhead = true
-	defer func() { p.Limits.looksAhead = false }()
+	defer p.Limits.LookAhead()()
 	why, err := p.Add(pods)
 	if err != nil { // The pods' own turn reports it.
 		return &Unavailable{Pod: pods[0]}
@@ -177,7 +174,7 @@ func (p *Purchase) IgnoreBackoffs() bool {
 func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool) (Room, bool) {
 	nobody := &gang.Info{Gang: &snapshot.Gang{}}
 	for _, n := range empty {
-		p.Limits.countEmpty(n, -1)
+		p.Limits.CountEmpty(n.group, n.Instance, -1)
 		if node := p.Nodes.ByName[n.Node]; node != nil && !usesEmpty {
 			p.Nodes.Reserve(node, placement.Reservation{Gang: nobody})
 		}
@@ -196,7 +193,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	delete(room.Needed, "") // Some nodes have no instance.
 	for _, n := range empty {
 		if room.Needed[n.ID] {
-			p.Limits.countEmpty(n, 1)
+			p.Limits.CountEmpty(n.group, n.Instance, 1)
 			room.Kept[n.ID] = true
 		}
 	}
@@ -208,8 +205,8 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 		if room.Needed[n.ID] {
 			continue
 		}
-		if p.Limits.countEmpty(n, 1); p.exceedsLimits(orders) {
-			p.Limits.countEmpty(n, -1)
+		if p.Limits.CountEmpty(n.group, n.Instance, 1); p.exceedsLimits(orders) {
+			p.Limits.CountEmpty(n.group, n.Instance, -1)
 			room.Freed[n.ID] = true
 		}
 	}
@@ -230,35 +227,12 @@ func aboveMinimum(empty []EmptyNode) []EmptyNode {
 
 // exceedsLimits reports whether some orders exceed a limit. The orders must already be counted in the limits.
 func (p *Purchase) exceedsLimits(orders []Order) bool {
-	return slices.ContainsFunc(orders, func(o Order) bool {
-		p.Limits.add(p.queues, o.Group, -1)
-		defer p.Limits.add(p.queues, o.Group, 1)
-		return p.Limits.exceeded(p.queues, o.Group, 1) != nil
-	})
+	return slices.ContainsFunc(orders, func(o Order) bool { return p.Limits.IsOverdrawn(p.queues, o.Group) })
 }
 
 // charge counts orders against the limits, even if that exceeds them.
 func (p *Purchase) charge(orders []Order) {
 	for _, o := range orders {
-		p.Limits.add(p.queues, o.Group, o.Count)
-		p.Journal.Record(func() { p.Limits.add(p.queues, o.Group, -o.Count) })
+		p.Limits.Charge(p.queues, o.Group, o.Count)
 	}
-}
-
-// countEmpty adds an empty node to the usage of the cluster, and of the queue that it was bought for or the queues whose pods are leaving
-// it. A count of -1 takes it out.
-func (l *Limits) countEmpty(n EmptyNode, count int) {
-	l.used(n.Queue) // The node must have been counted before it is taken out.
-	add := func(count int) {
-		l.cluster.add(chargedAs(n.group, n.ID), count)
-		if n.occupants != nil {
-			l.charge(l.snapshot.Node(n.Node), n.occupants, func(u *usage, a amount) { u.count(n.group.Name, a, count) })
-			return
-		}
-		for _, q := range l.pathOf(n.Queue) {
-			l.used(q).add(n.group.In(n.Zone), count)
-		}
-	}
-	add(count)
-	l.journal.Record(func() { add(-count) })
 }

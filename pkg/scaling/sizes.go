@@ -76,7 +76,7 @@ func (b *buyer) contenders(pods []*snapshot.Pod, s *placement.Search) (found []*
 		}
 		isKnown := slices.ContainsFunc(found, func(other *choice) bool { return other.Group.Name == c.Group.Name })
 		if isKnown || c.tier != regularTier || c.Unavailable != Available || b.isExcluded(pods[0], c, s) ||
-			b.Limits.exceeded(b.queues, c.Group, 1) != nil {
+			b.Limits.Refusal(b.queues, c.Group, 1) != nil {
 			continue
 		}
 		if ok, _ := b.mayServe(pods, c.Offer, s, &Unavailable{}); ok { // An error is reported when the choice has its turn.
@@ -210,7 +210,7 @@ func (b *buyer) separately(sizes []size, each, pods int) mix {
 
 // mostNodes returns how many nodes of a size some pods can use within the limits.
 func (b *buyer) mostNodes(s size, pods int) int {
-	return sort.Search(s.nodesFor(pods), func(n int) bool { return b.Limits.exceeded(b.queues, s.Group, n+1) != nil })
+	return sort.Search(s.nodesFor(pods), func(n int) bool { return b.Limits.Refusal(b.queues, s.Group, n+1) != nil })
 }
 
 // take counts nodes against the limits, which must allow them.

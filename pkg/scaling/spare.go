@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // spareInterval is how often spare capacity shrinks when nothing else happens.
@@ -83,7 +84,7 @@ func (m *Market) KeepIdleNodes(b snapshot.Buffer, has int) (placed int, next tim
 		from, until := m.idleExtension(n)
 		return !now.Before(from) && now.Before(until)
 	}
-	if !b.KeepsIdleNodes || m.Limits.budgets.Spent(b.Queue) != nil || !slices.ContainsFunc(m.Nodes.Notable, isAtStake) {
+	if !b.KeepsIdleNodes || m.Limits.Budgets.Spent(b.Queue) != nil || !slices.ContainsFunc(m.Nodes.Notable, isAtStake) {
 		return 0, next
 	}
 	search := placement.Search{Gang: gang.New(b.Gang), Accept: func(n *placement.Node) bool {
@@ -121,7 +122,7 @@ func (m *Market) HourlyCostSince(first int) (price snapshot.Dollars) {
 	for k, c := range m.Nodes.Changes {
 		if k >= first && !counted[c.Node] && isRemovable(c.Node) {
 			if g := m.Snapshot.NodeGroup(c.Node.Group); g != nil {
-				price += chargedAs(g, c.Node.InstanceID).Price
+				price += limits.ChargedAs(g, c.Node.InstanceID).Price
 			}
 		}
 		counted[c.Node] = true
@@ -132,5 +133,5 @@ func (m *Market) HourlyCostSince(first int) (price snapshot.Dollars) {
 // MayCost reports whether a buffer may keep nodes with the given hourly price. Only the default buffer is limited, to a percentage of the
 // cluster's hourly cost.
 func (m *Market) MayCost(b snapshot.Buffer, price snapshot.Dollars) bool {
-	return !b.IsDefault() || int64(price)*100 <= int64(m.Limits.cluster.cost)*b.MaxPercent
+	return !b.IsDefault() || int64(price)*100 <= int64(m.Limits.HourlyCost())*b.MaxPercent
 }

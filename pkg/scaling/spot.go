@@ -186,7 +186,7 @@ func (p *Purchase) SelectsKind(pod *snapshot.Pod, spot bool) bool {
 // CanBuyOnDemand reports whether the cloud and the limits allow at least one on-demand node that suits a pod.
 func (p *Purchase) CanBuyOnDemand(pod *snapshot.Pod) bool {
 	return slices.ContainsFunc(p.offers, func(o Offer) bool {
-		return isOnDemand(o) && o.Unavailable == Available && p.Nodes.Suits(pod, o.Template) && p.Limits.exceeded(p.queues, o.Group, 1) == nil
+		return isOnDemand(o) && o.Unavailable == Available && p.Nodes.Suits(pod, o.Template) && p.Limits.Refusal(p.queues, o.Group, 1) == nil
 	})
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Unavailable says why no nodes can be bought for some pods. Several of its fields may be set, for different node groups.
@@ -15,7 +16,7 @@ type Unavailable struct {
 	// Pod is the first pod that fits on no node that can be bought.
 	Pod *snapshot.Pod
 	// Limit is set if a node group would suit the pods, but a limit forbids buying from it.
-	Limit *ExceededLimit
+	Limit *limits.Exceeded
 	// Offer is set if a node group would suit the pods, but the cloud does not launch its nodes at the moment.
 	Offer *Offer
 	// Retry is the earliest time at which any such node group is tried again.
@@ -86,7 +87,7 @@ type setback struct {
 
 // noteLimit records a limit that was reached. If several limits are reached, the result does not depend on their order. A limit that ends
 // by itself is preferred, because it tells the user the most. After that, the offer wins that would be bought first.
-func (why *setback) noteLimit(limit *ExceededLimit, c *choice, before []boughtNode) {
+func (why *setback) noteLimit(limit *limits.Exceeded, c *choice, before []boughtNode) {
 	if c == why.limited && why.Limit.Queue != "" && why.WaitsForRoom() && limit.Queue == "" {
 		return // This attempt has only left existing nodes unused, which would count against the queue's limit too.
 	}
@@ -165,7 +166,7 @@ func (b *buyer) hiddenSetback() *setback {
 
 // limitFor computes a setback's limit again for the status. The result leaves out the nodes that were only tried, and covers all nodes that
 // the role needs.
-func (b *buyer) limitFor(why *setback) *ExceededLimit {
+func (b *buyer) limitFor(why *setback) *limits.Exceeded {
 	if why.Limit == nil {
 		return nil
 	}
@@ -173,16 +174,16 @@ func (b *buyer) limitFor(why *setback) *ExceededLimit {
 	if g.Template != nil {
 		nodes = max(1, leastNodes(why.missing, Offer{Template: g.Template}))
 	}
-	limit := b.Limits.exceeded(b.queues, g, nodes)
-	if limit != nil && b.Limits.restrictsStarts(limit) && b.isExempt(why.Pod, g) {
+	limit := b.Limits.Refusal(b.queues, g, nodes)
+	if limit != nil && b.Limits.RestrictsStarts(limit) && b.isExempt(why.Pod, g) {
 		switch {
-		case !b.Limits.restrictsStarts(why.Limit):
+		case !b.Limits.RestrictsStarts(why.Limit):
 			return why.Limit
-		case why.limited == nil && !limit.allowsNothing(): // Only the cloud has refused.
+		case why.limited == nil && !limit.AllowsNothing(): // Only the cloud has refused.
 			return nil
 		}
 	}
-	isFound := func() bool { return limit != nil && (limit.Queue != "" || !b.Limits.restrictsStarts(why.Limit)) }
+	isFound := func() bool { return limit != nil && (limit.Queue != "" || !b.Limits.RestrictsStarts(why.Limit)) }
 	if isFound() || why.limited == nil {
 		return limit
 	}
@@ -195,7 +196,7 @@ func (b *buyer) limitFor(why *setback) *ExceededLimit {
 		}
 	}
 	for ; !isFound() && nodes <= g.Max+1; nodes++ {
-		limit = b.Limits.exceededBeside(others, b.queues, g, nodes)
+		limit = b.Limits.RefusalBeside(others, b.queues, g, nodes)
 	}
 	if limit != nil && !isFound() {
 		return why.Limit

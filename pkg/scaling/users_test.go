@@ -8,7 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/journal"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // TestUsers: the users of a limit add up to what it counts as used.
@@ -27,31 +27,31 @@ func TestUsers(t *testing.T) {
 		{At: now.Add(-time.Minute), Nodes: 2, Queue: "a", Gang: "job/ml/large"},
 		{At: now.Add(-time.Minute), Nodes: 1, Queue: "b", Gang: "job/ml/small"},
 	}
-	type users = []scaling.User
+	type users = []limits.User
 	for name, test := range map[string]struct {
-		limit scaling.ExceededLimit
+		limit limits.Exceeded
 		want  users
 	}{
-		"nodes of a node group": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfGroup},
+		"nodes of a node group": {limits.Exceeded{Kind: limits.MaxNodesOfGroup},
 			users{{"job/ml/large", 2}, {"", 1}, {"job/ml/booting", 1}, {"job/ml/small", 1}}},
-		"nodes of the cluster": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfCluster},
+		"nodes of the cluster": {limits.Exceeded{Kind: limits.MaxNodesOfCluster},
 			users{{"job/ml/large", 2}, {"job/ml/small", 2}, {"", 1}, {"job/ml/booting", 1}}},
-		"nodes of a queue": {scaling.ExceededLimit{Kind: scaling.MaxNodesOfQueue, Queue: "a"},
+		"nodes of a queue": {limits.Exceeded{Kind: limits.MaxNodesOfQueue, Queue: "a"},
 			users{{"job/ml/large", 2}, {"job/ml/booting", 1}}},
-		"GPUs of a queue": {scaling.ExceededLimit{Kind: scaling.MaxGPUsOfQueue, Queue: "b"},
+		"GPUs of a queue": {limits.Exceeded{Kind: limits.MaxGPUsOfQueue, Queue: "b"},
 			users{{"job/ml/small", 2000}}},
-		"cost of a queue": {scaling.ExceededLimit{Kind: scaling.MaxHourlyCost, Queue: "a"},
+		"cost of a queue": {limits.Exceeded{Kind: limits.MaxHourlyCost, Queue: "a"},
 			users{{"job/ml/large", 2 * int64(price)}, {"job/ml/booting", int64(price)}}},
-		"new nodes per hour": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour},
+		"new nodes per hour": {limits.Exceeded{Kind: limits.MaxNewNodesPerHour},
 			users{{"job/ml/large", 2}, {"job/ml/small", 1}}},
-		"new nodes per hour of one queue": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "b"},
+		"new nodes per hour of one queue": {limits.Exceeded{Kind: limits.MaxNewNodesPerHour, Queue: "b"},
 			users{{"job/ml/small", 1}}},
-		"new nodes per hour of a new team": {scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Queue: "c"},
+		"new nodes per hour of a new team": {limits.Exceeded{Kind: limits.MaxNewNodesPerHour, Queue: "c"},
 			users{}},
 	} {
 		test.limit.Group = g5
 		diff := cmp.Diff(test.want,
-			scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{}).Users(&test.limit))
+			limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf, &limits.Occupancy{}).Users(&test.limit))
 		if diff != "" {
 			t.Errorf("%s (-want +got):\n%s", name, diff)
 		}
@@ -69,12 +69,12 @@ func TestUsersOfNodesThatAQueueIsNotChargedFor(t *testing.T) {
 	for k := range g5.Instances {
 		g5.Instances[k].Queue = "a"
 	}
-	limits := scaling.NewLimits(f.Snapshot, &journal.Journal{}, pathOf, &scaling.Occupancy{})
-	for limit, want := range map[scaling.ExceededLimit]int64{
-		{Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "a"}: 1,
-		{Kind: scaling.MaxNodesOfCluster, Group: g5}:           3,
+	account := limits.NewAccount(f.Snapshot, &journal.Journal{}, pathOf, &limits.Occupancy{})
+	for limit, want := range map[limits.Exceeded]int64{
+		{Kind: limits.MaxNodesOfQueue, Group: g5, Queue: "a"}: 1,
+		{Kind: limits.MaxNodesOfCluster, Group: g5}:           3,
 	} {
-		if diff := cmp.Diff([]scaling.User{{Used: want}}, limits.Users(&limit)); diff != "" {
+		if diff := cmp.Diff([]limits.User{{Used: want}}, account.Users(&limit)); diff != "" {
 			t.Errorf("queue %q (-want +got):\n%s", limit.Queue, diff)
 		}
 	}

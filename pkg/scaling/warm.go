@@ -55,7 +55,7 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 		}, "", o, count)
 	}
 	queues = slices.DeleteFunc(slices.Clone(queues), func(q *snapshot.Queue) bool {
-		return q.Invalid != "" || w.Snapshot.PurchaseLimits[q.Name].MinGPUs <= 0 || w.Limits.budgets.Spent(q.Name) != nil
+		return q.Invalid != "" || w.Snapshot.PurchaseLimits[q.Name].MinGPUs <= 0 || w.Limits.Budgets.Spent(q.Name) != nil
 	})
 	// Deeper queues come first, because their GPUs also count for their ancestors.
 	slices.SortStableFunc(queues, func(a, b *snapshot.Queue) int {
@@ -91,7 +91,7 @@ func (w *Warm) keepQueue(q *snapshot.Queue, path []string) {
 	offers, _ := w.OffersOf(path)
 	offers = slices.DeleteFunc(slices.Clone(offers), func(o Offer) bool { return o.Group.NeedsPods })
 	// The cloud may refuse the nodes that are only planned, so no existing node is given up for them.
-	for _, n := range cheapestNodes(w.freeNodes(offers), missing+w.Limits.of(q.Name).plannedMilliGPU) {
+	for _, n := range cheapestNodes(w.freeNodes(offers), missing+w.Limits.PlannedMilliGPUs(q.Name)) {
 		w.counted[n.Name], w.kept[n.Name], w.KeptFor[n.Name] = true, true, q.Name
 		missing -= n.Free().MilliGPU
 		for _, queue := range path {

@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // resourcesOnly is a Fitter without any predicate.
@@ -35,7 +36,7 @@ func (f fixture) warm(placed ...*snapshot.Pod) *scaling.Warm {
 	return &scaling.Warm{
 		Used: func(string) bool { return false },
 		Market: &scaling.Market{Snapshot: f.Snapshot, Journal: j, Nodes: model,
-			Limits: scaling.NewLimits(f.Snapshot, j, pathOf, &scaling.Occupancy{}), Offers: scaling.Offers(f.Snapshot)},
+			Limits: limits.NewAccount(f.Snapshot, j, pathOf, &limits.Occupancy{}), Offers: scaling.Offers(f.Snapshot)},
 	}
 }
 

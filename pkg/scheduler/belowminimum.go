@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -108,8 +108,8 @@ func (rc *recovery) awaitsPodsUntil(o *facts.Outcome) time.Time {
 
 // isReplaced reports whether a node group is at its maximum size only because of a node that is on its way out. Once that node is gone, a
 // replacement can be bought.
-func (rc *recovery) isReplaced(l *scaling.ExceededLimit) bool {
-	return l.Kind == scaling.MaxNodesOfGroup && slices.ContainsFunc(l.Group.Instances, func(i snapshot.Instance) bool {
+func (rc *recovery) isReplaced(l *limits.Exceeded) bool {
+	return l.Kind == limits.MaxNodesOfGroup && slices.ContainsFunc(l.Group.Instances, func(i snapshot.Instance) bool {
 		n := rc.snapshot.Node(i.Node)
 		isLeaving := n != nil && (n.Cordoned || n.Draining || n.Interruption != "")
 		return i.IsGoing() || (isLeaving && n.RemovalBlocked == "")

@@ -6,7 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -26,7 +26,7 @@ type accounts struct {
 // commitments is what a decision has allowed within the budgets so far.
 type commitments struct {
 	// costs is nil until an item with a declared runtime needs it.
-	costs *scaling.Commitments
+	costs *limits.Commitments
 	// placed lets an item that is placed a second time replace its first commitment.
 	placed map[itemKey][]snapshot.PlannedChange
 	// successors has the items that replace lost pods, and replaced counts their pods with the keys of Snapshot.LostPods.
@@ -118,7 +118,7 @@ func (ac *accounts) countSuccessors(item *queue.Item) {
 func (ac *accounts) setAside(item *queue.Item, found *facts.Result) *facts.Result {
 	g, c, key := item.Gang, ac.committed(), itemKey{item.Gang, item.Unit}
 	if c.costs == nil {
-		c.costs = scaling.NewCommitments(ac.snapshot, ac.journal)
+		c.costs = limits.NewCommitments(ac.snapshot, ac.journal)
 	}
 	budgets := ac.budgets.Of(g.Queue)
 	totals := func() (amounts []snapshot.Dollars) {
@@ -138,7 +138,7 @@ func (ac *accounts) setAside(item *queue.Item, found *facts.Result) *facts.Resul
 	for _, p := range previous {
 		c.costs.Remove(p.Pod, p.Node)
 	}
-	others, rest := totals(), scaling.DeclaredRest(g.Gang, ac.now)
+	others, rest := totals(), limits.DeclaredRest(g.Gang, ac.now)
 	if found.Reason == plan.WaitingForNodes { // Nodes are billed while they boot.
 		rest += max(0, found.ETA.Sub(ac.now))
 	}
@@ -193,9 +193,9 @@ func (ac *accounts) reportBudgets() {
 // budgetStatus returns the status of the lowest budget that is set for the queue itself, or nil if there is none. The default budget
 // applies only to leaf queues.
 func (ac *accounts) budgetStatus(name string, isLeaf bool) *plan.BudgetStatus {
-	var lowest *scaling.Budget
+	var lowest *limits.Budget
 	for _, b := range ac.budgets.Of(name) {
-		if b.Queue == name && (isLeaf || b.Source != scaling.InDefaults) && (lowest == nil || b.Allowed < lowest.Allowed) {
+		if b.Queue == name && (isLeaf || b.Source != limits.InDefaults) && (lowest == nil || b.Allowed < lowest.Allowed) {
 			lowest = &b
 		}
 	}

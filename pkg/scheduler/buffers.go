@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -82,8 +83,8 @@ func (fl *fleet) mayBuyFor(buffer snapshot.Buffer, b *gang.Info) bool {
 	if !buffer.IsDefault() {
 		return true
 	}
-	for limits := range scaling.AllLimitsOf(fl.snapshot, fl.queues.Path(b.Queue)) {
-		if limits.MaxNewNodesPerHour != nil {
+	for settings := range limits.SettingsOf(fl.snapshot, fl.queues.Path(b.Queue)) {
+		if settings.MaxNewNodesPerHour != nil {
 			return false
 		}
 	}

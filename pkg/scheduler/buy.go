@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -150,9 +151,9 @@ func (fi *finder) retryOnRejected(pods []*snapshot.Pod) (at time.Time) {
 // reasonOfUnavailable returns the reason why no nodes are bought. Permanent obstacles take precedence over temporary ones.
 func reasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 	switch {
-	case u.Limit != nil && (u.Limit.Kind == scaling.MaxHourlyCost || u.Limit.Kind == scaling.MaxMonthlyCost):
+	case u.Limit != nil && (u.Limit.Kind == limits.MaxHourlyCost || u.Limit.Kind == limits.MaxMonthlyCost):
 		return plan.BudgetExceeded
-	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured:
+	case u.Limit != nil && u.Limit.Kind == limits.NotConfigured:
 		return plan.PurchasesDisabled
 	case u.Limit != nil:
 		return plan.ScalingLimitReached

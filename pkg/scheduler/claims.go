@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // claim is the reason why a gang gets capacity before its queue's turn. Claims are served in the order of these constants.
@@ -51,5 +51,5 @@ func (d *decision) isGranted(g *gang.Info, u *gang.Unit) bool {
 		return false
 	}
 	w := g.Group(u.Group).Workers
-	return u.First < w.Replicas && d.now.Before(w.LastScaleUp.Add(scaling.PodCreationTimeout))
+	return u.First < w.Replicas && d.now.Before(w.LastScaleUp.Add(snapshot.PodCreationTimeout))
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -154,8 +154,8 @@ const largeGroup = 100
 // gainsLittle reports whether an exchange is not worth comparing with an eviction. The search tries to empty every node of the group. If
 // the limit only lets it replace a node with an equal one, it can at best find slightly better victims, and a large group has given the
 // eviction many to choose from already.
-func gainsLittle(l *scaling.ExceededLimit, item *queue.Item) bool {
-	isSizeOfGroup := l.Kind == scaling.MaxNodesOfGroup && l.ProviderLimit == ""
+func gainsLittle(l *limits.Exceeded, item *queue.Item) bool {
+	isSizeOfGroup := l.Kind == limits.MaxNodesOfGroup && l.ProviderLimit == ""
 	nodesAreEqual := len(l.Group.Zones) == 0 && item.Gang.Topology == nil
 	return isSizeOfGroup && nodesAreEqual && len(l.Group.Instances) > largeGroup
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 )
 
@@ -24,7 +24,7 @@ func (wr *writer) stopDeadlines() {
 			continue
 		}
 		deadline := g.Ray.Deadline
-		isNew := deadline.Since.Sub(g.Created) < scaling.PodCreationTimeout
+		isNew := deadline.Since.Sub(g.Created) < snapshot.PodCreationTimeout
 		slack := time.Duration(deadlineSlack * float64(deadline.At.Sub(deadline.Since)))
 		if isNew || wr.hasPassed(deadline.Since.Add(slack)) {
 			wr.plan.Steps = append(wr.plan.Steps, wr.suspensionForDeadline(g))
@@ -62,7 +62,7 @@ func (wr *writer) canWaitSuspended(g *gang.Info) bool {
 // finish in time, so it goes on until just before it would fail.
 func (wr *writer) isHeldUp(g *gang.Info) bool {
 	since := g.Ray.Deadline.HeldUpSince
-	if since.IsZero() || !wr.hasPassed(since.Add(scaling.SurplusIdleTimeout)) {
+	if since.IsZero() || !wr.hasPassed(since.Add(workers.SurplusIdleTimeout)) {
 		return false
 	}
 	if wr.hasPassed(g.Ray.Deadline.LastChance()) {

@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -18,7 +19,7 @@ import (
 // the meantime, holdRoom keeps the victims from coming back to their old nodes.
 
 // evictForRoom empties nodes that count against a limit.
-func (fi *finder) evictForRoom(item *queue.Item, limit *scaling.ExceededLimit) facts.Result {
+func (fi *finder) evictForRoom(item *queue.Item, limit *limits.Exceeded) facts.Result {
 	g := item.Gang
 	// Whether a monthly budget allows a gang with a declared runtime is known only when the gang has its nodes.
 	if item.Request.MilliGPU == 0 || (g.ExpectedRuntime > 0 && len(fi.budgets.Of(g.Queue)) > 0) {
@@ -27,7 +28,7 @@ func (fi *finder) evictForRoom(item *queue.Item, limit *scaling.ExceededLimit) f
 	before := fi.victims.Evicted
 	victims := fi.preemption.Vacate(preemptorOf(item, placement.Search{}),
 		func(n *snapshot.Node) bool {
-			return (limit.Kind != scaling.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && fi.market.MayGiveWay(n)
+			return (limit.Kind != limits.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && fi.market.MayGiveWay(n)
 		},
 		func(v *preempt.Victim) bool {
 			return limit.Queue == "" || slices.Contains(fi.queues.Path(v.Gang.Queue), limit.Queue)

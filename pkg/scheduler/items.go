@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -89,9 +89,9 @@ func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
 	}
 	grp, resizes := g.Group(u.Group), g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr
 	switch {
-	case (resizes || grp.Workers.HasDuplicates) && u.First+u.Replicas > scaling.WantedReplicas(g.Gang, grp, d.now):
+	case (resizes || grp.Workers.HasDuplicates) && u.First+u.Replicas > workers.WantedReplicas(g.Gang, grp, d.now):
 		return false
-	case scaling.StaysIdle(g.Gang, d.idlePolicyOf(g), d.now):
+	case workers.StaysIdle(g.Gang, d.idlePolicyOf(g), d.now):
 		return false
 	case u.Exists():
 		return true
@@ -102,10 +102,10 @@ func (d *decision) wanted(g *gang.Info, u *gang.Unit) bool {
 	return !d.isStalled(grp.Workers)
 }
 
-// isStalled is like scaling.IsStalled, but also asks for another decision at the time when the answer may change.
+// isStalled is like workers.IsStalled, but also asks for another decision at the time when the answer may change.
 func (d *decision) isStalled(w *snapshot.WorkerGroup) bool {
 	if w.Missing > 0 && !w.Withheld {
-		d.requeueAt(w.MissingSince.Add(scaling.PodCreationTimeout))
+		d.requeueAt(w.MissingSince.Add(snapshot.PodCreationTimeout))
 	}
-	return scaling.IsStalled(w, d.now)
+	return workers.IsStalled(w, d.now)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -51,7 +51,7 @@ func (ru *rules) preemptionDelay(g *gang.Info) time.Duration {
 	if g.NonPreemptible {
 		return 0
 	}
-	delay, _ := scaling.PreemptionDelayOf(ru.snapshot, ru.queues.Path(g.Queue))
+	delay, _ := limits.PreemptionDelayOf(ru.snapshot, ru.queues.Path(g.Queue))
 	return delay
 }
 
@@ -62,7 +62,7 @@ func (ru *rules) prefersNodes(g *gang.Info) bool {
 	if g.NonPreemptible || g.HasPreemptionDelay {
 		return false
 	}
-	_, hasDelay := scaling.PreemptionDelayOf(ru.snapshot, ru.queues.Path(g.Queue))
+	_, hasDelay := limits.PreemptionDelayOf(ru.snapshot, ru.queues.Path(g.Queue))
 	return !hasDelay
 }
 

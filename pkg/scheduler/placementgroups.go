@@ -8,7 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
@@ -39,10 +39,10 @@ func (d *decision) expectsWorkers(g *gang.Info) bool {
 }
 
 // areBlocked reports whether some workers of one group have been blocked for long enough to give way.
-func (d *decision) areBlocked(g *gang.Info, workers []*snapshot.Pod) bool {
-	w, since := g.Group(workers[0].Group).Workers, g.BlockedSince(workers)
+func (d *decision) areBlocked(g *gang.Info, pods []*snapshot.Pod) bool {
+	w, since := g.Group(pods[0].Group).Workers, g.BlockedSince(pods)
 	isAwaited := w != nil && len(w.DemandBatches) > 0 && w.DemandBatches[0].From == 0
-	return isAwaited && !since.IsZero() && d.hasPassed(since.Add(scaling.SurplusIdleTimeout))
+	return isAwaited && !since.IsZero() && d.hasPassed(since.Add(workers.SurplusIdleTimeout))
 }
 
 // isBlockedJob reports whether a RayJob has only blocked workers, and may be suspended for that.
@@ -54,7 +54,7 @@ func (d *decision) isBlockedJob(g *gang.Info) bool {
 // hasWaitedEnough reports whether a job that has done nothing since some time may be suspended. Its driver loses what it did before, so
 // the job first gets to wait for as long as it had run until then.
 func (d *decision) hasWaitedEnough(g *gang.Info, since time.Time) bool {
-	patience := scaling.SurplusIdleTimeout
+	patience := workers.SurplusIdleTimeout
 	for _, p := range g.Running {
 		patience = max(patience, since.Sub(cmp.Or(p.Started, since)))
 	}

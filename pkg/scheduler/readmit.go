@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -85,7 +85,7 @@ func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.MissingQueue, Gang: admitted}
 	}
 	if g.Queue != admitted.Queue && !g.NonPreemptible {
-		if spent := scaling.NewBudgets(s.snapshot).Spent(g.Queue); spent != nil {
+		if spent := limits.NewBudgets(s.snapshot).Spent(g.Queue); spent != nil {
 			return &facts.Result{Reason: plan.BudgetExceeded, OverBudget: &facts.OverBudget{Budget: *spent}}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
@@ -180,7 +181,7 @@ func followersAmong(parts []*preempt.Victim) func(*gang.Info, []*snapshot.Pod, *
 func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.NodeObstacle {
 	reason := rn.finder.awaitCloud(why).Reason
 	// A node is not needlessly expensive if the cheaper node group already has as many nodes as its administrator wants.
-	isGroupFull := why.Limit != nil && (why.Limit.Kind == scaling.MaxNodesOfGroup || why.Limit.Kind == scaling.MaxNodesOfQueue)
+	isGroupFull := why.Limit != nil && (why.Limit.Kind == limits.MaxNodesOfGroup || why.Limit.Kind == limits.MaxNodesOfQueue)
 	switch {
 	case r.saving > 0 && isGroupFull:
 		return notCheaper

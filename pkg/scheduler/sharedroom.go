@@ -5,7 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -19,9 +19,9 @@ func (ch *chooser) highestLimit(q *queue.Queue) *queue.Queue {
 	top := q
 	for p := q.Parent; p != nil; p = p.Parent {
 		hasLimit := max(p.Limit.MilliGPU, p.Limit.MilliCPU, p.Limit.Memory) != snapshot.Unlimited
-		for l := range scaling.AllLimitsOf(ch.snapshot, p.Path[:1]) {
+		for l := range limits.SettingsOf(ch.snapshot, p.Path[:1]) {
 			limitsNodes := l.MaxGPUs != nil || l.MaxHourlyCost != nil || len(l.MaxNodes) > 0
-			hasLimit = hasLimit || (limitsNodes && l.Source != scaling.InDefaults)
+			hasLimit = hasLimit || (limitsNodes && l.Source != limits.InDefaults)
 		}
 		if hasLimit {
 			top = p

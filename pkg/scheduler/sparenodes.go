@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -144,10 +145,10 @@ func (fl *fleet) keepWarm(spare *spareNodes, isExclusive bool) (purchases []plan
 }
 
 // reachedLimits returns the scaling limits that keep pods waiting.
-func (fl *fleet) reachedLimits() (limits []*scaling.ExceededLimit) {
+func (fl *fleet) reachedLimits() (reached []*limits.Exceeded) {
 	add := func(r *facts.Result) {
 		if r.Unavailable != nil && r.Unavailable.Limit != nil && r.MaxGPUs == 0 {
-			limits = append(limits, r.Unavailable.Limit)
+			reached = append(reached, r.Unavailable.Limit)
 		}
 	}
 	for _, o := range fl.outcomes {
@@ -156,7 +157,7 @@ func (fl *fleet) reachedLimits() (limits []*scaling.ExceededLimit) {
 			add(r)
 		}
 	}
-	return limits
+	return reached
 }
 
 const (

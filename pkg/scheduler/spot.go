@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -120,7 +121,7 @@ func (sp *spotFilter) rolesOf(item *queue.Item) map[string]spotRole {
 	roles := map[string]spotRole{}
 	for _, p := range item.Pods {
 		if _, known := roles[p.Group]; !known {
-			isElastic := item.Unit != nil && !scaling.RestoresSafeMinimum(sp.snapshot, sp.nodes, item.Gang, p)
+			isElastic := item.Unit != nil && !workers.RestoresSafeMinimum(sp.snapshot, sp.nodes, item.Gang, p)
 			r := spotRole{resilience: item.Gang.ResilienceOf(p.Group, isElastic)}
 			if sp.market != nil {
 				r.SpotChoice = sp.trialPurchase(item.Gang).SpotChoiceFor(p, isElastic)

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// standing implements scaling.Standing.
+// standing implements limits.Standing.
 type standing struct {
 	*accounts
 	// workloads has the gangs below each owner. It is nil until it is needed.

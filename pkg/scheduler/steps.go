@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
@@ -149,7 +150,7 @@ func (wr *writer) autoscalerGoesFirst(o *facts.Outcome) bool {
 // suspendClusters suspends the Ray workloads that have been idle or have run for too long.
 func (wr *writer) suspendClusters() {
 	gangs := slices.SortedFunc(maps.Values(wr.expiring), func(a, b *snapshot.Gang) int { return cmp.Compare(a.ID, b.ID) })
-	steps, next := scaling.ClustersToSuspend(wr.snapshot, gangs)
+	steps, next := workers.ClustersToSuspend(wr.snapshot, gangs)
 	wr.requeueAt(next)
 	for _, step := range steps {
 		s, _ := step.(plan.Suspend)

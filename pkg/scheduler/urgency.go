@@ -7,7 +7,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -45,7 +44,7 @@ func (ru *rules) cannotWait(item *queue.Item) bool {
 func (ru *rules) hasLostLastReplica(item *queue.Item) bool {
 	service := item.Gang.ReplacedBy()
 	lost, isKnown := ru.snapshot.ReplicaLosses[service]
-	if !isKnown || ru.waitsSince(item).After(lost.Add(scaling.PodCreationTimeout)) {
+	if !isKnown || ru.waitsSince(item).After(lost.Add(snapshot.PodCreationTimeout)) {
 		return false
 	}
 	return !slices.ContainsFunc(ru.ordered, func(g *gang.Info) bool { return g.ReplacedBy() == service && ru.hasReplicaLike(g, item) })

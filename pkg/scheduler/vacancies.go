@@ -7,7 +7,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -102,7 +101,7 @@ func (v *vacancy) keptUntil(g *gang.Info) time.Time {
 	case !v.isNew && !v.Admission.NonPreemptible && g.Priority > v.Admission.Priority:
 		return time.Time{}
 	case v.awaited == nil:
-		return v.LostAt.Add(scaling.PodCreationTimeout)
+		return v.LostAt.Add(snapshot.PodCreationTimeout)
 	}
 	return v.LostAt.Add(maxVacancyHold)
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -113,7 +113,7 @@ func (gr *grants) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 // that, later decisions skip the gang until something happens to it.
 func (gr *grants) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal) []plan.Step {
 	gr.current = g.Gang
-	var grants []scaling.Grant
+	var grants []workers.Grant
 	for k := range g.Groups {
 		if g.Groups[k].Workers == nil {
 			continue
@@ -125,7 +125,7 @@ func (gr *grants) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal)
 	}
 	alone := *gr.snapshot
 	alone.Gangs = []*snapshot.Gang{g.Gang}
-	steps, next := scaling.WorkerSteps(&alone, grants)
+	steps, next := workers.Steps(&alone, grants)
 	gr.requeueAt(next)
 	untouched := g.Settled && gr.outcomes[g] == nil && gr.victims.OfGang[g.ID] == 0
 	fixedSize := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !g.Ray.Opportunistic && g.Ray.IdleTimeout == 0
@@ -137,7 +137,7 @@ func (gr *grants) workerStepsOf(g *gang.Info, removals map[workerGroup]*removal)
 
 // grantFor returns how many replicas a worker group may have, which is the replicas that run plus the replicas that got capacity. It
 // returns nil if the group should stay as it is, for example because the gang is not running.
-func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *scaling.Grant {
+func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *workers.Grant {
 	o := gr.outcomes[g]
 	if o == nil {
 		o = &facts.Outcome{Info: g, Open: g.FirstUnits, Result: facts.Result{Reason: plan.Running}}
@@ -152,7 +152,7 @@ func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *sc
 	if r == nil && (gr.queues.ByName[g.Queue] == nil || gr.rules.keepsPurchase(g)) {
 		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
 	}
-	grant := scaling.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
+	grant := workers.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
 		remaining := gr.remainingReplicas(o, grp)
 		grant.Replicas = remaining + o.Replicas[grp.Name]
@@ -200,7 +200,7 @@ const maxPossibleReplicas = 64
 
 // addPossibleReplicas raises a grant by the replicas that would find capacity if Ray's autoscaler created them. No capacity is held for
 // these replicas, and no nodes are bought until the autoscaler asks for them.
-func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *scaling.Grant) {
+func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, grant *workers.Grant) {
 	defer gr.journal.Rollback(gr.journal.Checkpoint())
 	possible := *o // Work on a copy, so that a trial purchase does not become the gang's real one.
 	if gr.market != nil {
@@ -208,7 +208,7 @@ func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, 
 	}
 	gr.outcomes[o.Info] = &possible
 	defer func() { gr.outcomes[o.Info] = o }()
-	for n, most := 0, scaling.WantedReplicas(o.Gang, grp, gr.now); grant.Replicas < most && n < maxPossibleReplicas; n++ {
+	for n, most := 0, workers.WantedReplicas(o.Gang, grp, gr.now); grant.Replicas < most && n < maxPossibleReplicas; n++ {
 		batch := grp.Workers.NextBatch(grant.Replicas)
 		pods := gang.PlannedReplicas(grp, batch)
 		item := &queue.Item{
@@ -250,15 +250,15 @@ func (gr *grants) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Resu
 
 // withoutIdleWorkers lowers a worker group's grant to its minimum if the queue's policy reclaims idle GPUs even when nobody is waiting for
 // them. The grant may be nil. Groups that Ray's autoscaler manages are left alone, because it removes idle workers by itself.
-func (gr *grants) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *scaling.Grant) *scaling.Grant {
+func (gr *grants) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *workers.Grant) *workers.Grant {
 	policy := gr.idlePolicyOf(g)
 	if policy.Action != snapshot.ReclaimAlways || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
 		!slices.Contains(gr.reclaimable, g) {
 		return grant
 	}
 	if grant == nil {
-		grant = &scaling.Grant{Gang: g.ID, Group: grp.Name}
+		grant = &workers.Grant{Gang: g.ID, Group: grp.Name}
 	}
-	grant.Replicas, grant.Reason = scaling.IdleReplicas(g.Gang, grp), explain.IdleTooLong(g.Gang, policy)
+	grant.Replicas, grant.Reason = workers.IdleReplicas(g.Gang, grp), explain.IdleTooLong(g.Gang, policy)
 	return grant
 }

@@ -19,7 +19,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
@@ -299,7 +299,7 @@ func (t *observed) finish() {
 	t.out.RunsNow = t.out.Start.Equal(t.began)
 	s := t.forecast.World.Snapshot()
 	var total snapshot.Dollars
-	isDeclared, tariff, commitments := true, billing.NewTariff(s), scaling.NewCommitments(s, nil)
+	isDeclared, tariff, commitments := true, billing.NewTariff(s), limits.NewCommitments(s, nil)
 	for id := range t.gangs {
 		if g := s.Gang(id); g != nil {
 			for _, p := range g.Members {

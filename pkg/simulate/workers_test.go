@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -35,7 +35,7 @@ func TestWorkerSteps(t *testing.T) {
 	grant := func(n int) int {
 		t.Helper()
 		s := w.Snapshot()
-		steps, _ := scaling.WorkerSteps(s, []scaling.Grant{{Gang: s.Gangs[0].ID, Group: "w", Replicas: n}})
+		steps, _ := workers.Steps(s, []workers.Grant{{Gang: s.Gangs[0].ID, Group: "w", Replicas: n}})
 		if err := w.Apply(&plan.Plan{Rev: s.Rev, Steps: steps}); err != nil {
 			t.Fatal(err)
 		}

@@ -24,8 +24,10 @@ var stricterImports = []struct {
 	{"pkg/gpu/agent/...", []string{"pkg/util/...", "api/v1alpha1"}},
 	{"pkg/ledger", []string{"pkg/model/...", "pkg/util/...", "api/v1alpha1"}},
 	{"pkg/placement/...", []string{"pkg/model/...", "pkg/placement/..."}},
-	{"pkg/scaling", []string{"pkg/model/...", "pkg/placement", "pkg/util/backoff"}},
-	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/placement/...", "pkg/scaling", "pkg/scheduler/..."}},
+	{"pkg/scaling/limits", []string{"pkg/model/...", "pkg/placement", "pkg/util/times"}},
+	{"pkg/scaling/workers", []string{"pkg/model/...", "pkg/placement", "pkg/util/times"}},
+	{"pkg/scaling", []string{"pkg/model/...", "pkg/placement", "pkg/scaling/limits", "pkg/scaling/workers", "pkg/util/backoff", "pkg/util/times"}},
+	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/placement/...", "pkg/scaling/...", "pkg/scheduler/...", "pkg/util/times"}},
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli"}},
 	// The reference would repeat the mistakes of any code that it shared with the decision.
@@ -74,6 +76,7 @@ const (
 // functions, so that the same snapshot always gives the same result.
 var deciding = []string{
 	"pkg/model/...", "pkg/scheduler/...", "pkg/scaling", "pkg/placement/...", "pkg/console/overview", "pkg/util/backoff",
+	"pkg/scaling/limits", "pkg/scaling/workers", "pkg/util/times",
 }
 
 // forbiddenDependencies has the packages that a package may not depend on, directly or through others.

@@ -22,7 +22,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -124,13 +124,13 @@ func (w *workersWorld) runManager(ctx context.Context) {
 		for living.Err() == nil {
 			m.Advance(time.Now())
 			s := m.Snapshot()
-			var grants []scaling.Grant
+			var grants []workers.Grant
 			w.locked(func() {
 				for _, g := range s.Gangs {
 					grants = append(grants, w.grantsFor(g)...)
 				}
 			})
-			steps, _ := scaling.WorkerSteps(s, grants)
+			steps, _ := workers.Steps(s, grants)
 			_ = e.Execute(living, &plan.Plan{Steps: steps})
 			e.Reconcile(living)
 			wait := time.Second

@@ -10,14 +10,14 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // grantsFor returns the drawn grant of a gang, and a worker to evict if the grant says so.
-func (w *workersWorld) grantsFor(g *snapshot.Gang) []scaling.Grant {
+func (w *workersWorld) grantsFor(g *snapshot.Gang) []workers.Grant {
 	drawn := w.grants[g.Name]
-	out := scaling.Grant{Gang: g.ID, Group: "w", Replicas: drawn.replicas}
+	out := workers.Grant{Gang: g.ID, Group: "w", Replicas: drawn.replicas}
 	if drawn.evicts { // with time to finish
 		for _, p := range g.Members {
 			if p.Group == "w" && p.Node != "" && !p.Terminating && len(out.Evicted) < 1 {
@@ -25,7 +25,7 @@ func (w *workersWorld) grantsFor(g *snapshot.Gang) []scaling.Grant {
 			}
 		}
 	}
-	return []scaling.Grant{out}
+	return []workers.Grant{out}
 }
 
 // checkWrite checks a change of a RayCluster by capmgr. The caller holds the lock.

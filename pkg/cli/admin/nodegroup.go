@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
@@ -112,7 +113,7 @@ func keepersOf(s *snapshot.Snapshot, g *snapshot.NodeGroup) (settings []string) 
 		settings = append(settings, fmt.Sprintf("the group's minimum of %d", g.Min))
 	}
 	for _, queue := range slices.Sorted(maps.Keys(s.PurchaseLimits)) {
-		if l := s.PurchaseLimits[queue]; l.MinGPUs > 0 && scaling.MayBuyFrom(s, queue, g.Name) {
+		if l := s.PurchaseLimits[queue]; l.MinGPUs > 0 && limits.MayBuyFrom(s, queue, g.Name) {
 			settings = append(settings, fmt.Sprintf("minGPUs of queue %s (%d)", queue, l.MinGPUs))
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -60,7 +60,7 @@ func gpusOfCluster(s *snapshot.Snapshot, kinds []nodeKind) int64 {
 	if len(kinds) == 0 {
 		return math.MaxInt32
 	}
-	most := affordableGPUs([]scaling.QueueLimits{{PurchaseLimits: snapshot.PurchaseLimits{MaxHourlyCost: s.Limits.MaxHourlyCost}}}, kinds)
+	most := affordableGPUs([]limits.Settings{{PurchaseLimits: snapshot.PurchaseLimits{MaxHourlyCost: s.Limits.MaxHourlyCost}}}, kinds)
 	if s.Limits.MaxNodes == nil {
 		return most
 	}

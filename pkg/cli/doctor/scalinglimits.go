@@ -15,8 +15,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -65,11 +65,11 @@ func (d *Doctor) unaffordableQuotas(ctx context.Context, s *snapshot.Snapshot) (
 		return nil
 	}
 	for _, q := range s.Queues {
-		limits := slices.Collect(scaling.AllLimitsOf(s, s.Path(q.Name)))
+		settings := slices.Collect(limits.SettingsOf(s, s.Path(q.Name)))
 		if hasChildren(s, q) { // The defaults apply to each leaf queue.
-			limits = slices.DeleteFunc(limits, func(l scaling.QueueLimits) bool { return l.Source == scaling.InDefaults })
+			settings = slices.DeleteFunc(settings, func(l limits.Settings) bool { return l.Source == limits.InDefaults })
 		}
-		if most := affordableGPUs(limits, kinds); most*1000 < q.Quota.MilliGPU {
+		if most := affordableGPUs(settings, kinds); most*1000 < q.Quota.MilliGPU {
 			findings = append(findings, Finding{
 				Severity: Warning,
 				Object:   "queue/" + q.Name,
@@ -120,12 +120,12 @@ func (d *Doctor) gpuNodeKinds(ctx context.Context) (kinds []nodeKind) {
 }
 
 // affordableGPUs returns the GPUs of the whole nodes that some limits allow, if the kinds are bought in their order.
-func affordableGPUs(limits []scaling.QueueLimits, kinds []nodeKind) (gpus int64) {
+func affordableGPUs(settings []limits.Settings, kinds []nodeKind) (gpus int64) {
 	var cost int64
 	for _, kind := range kinds {
 		nodes := int64(1_000_000) // This stands for any number.
-		for k := range limits {
-			l := &limits[k]
+		for k := range settings {
+			l := &settings[k]
 			if most, isSet := l.MaxNodes[kind.group]; isSet {
 				nodes = min(nodes, int64(most))
 			}

@@ -18,7 +18,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -78,7 +78,7 @@ func (d *Doctor) olderServices(ctx context.Context, services []*rayv1.RayService
 
 // upgradesWithoutRoom names the RayServices whose second cluster could never start beside the first one.
 func (d *Doctor) upgradesWithoutRoom(ctx context.Context, services []*rayv1.RayService, queues map[string]*queuev2.Queue) (findings []Finding) {
-	limits, kinds, claimants := d.limitsOf(queues), d.gpuNodeKinds(ctx), lint.Claimants(queues)
+	settings, kinds, claimants := d.limitsOf(queues), d.gpuNodeKinds(ctx), lint.Claimants(queues)
 	for _, s := range services {
 		if u := s.Spec.UpgradeStrategy; u != nil && ptr.Deref(u.Type, "NewCluster") != "NewCluster" {
 			continue
@@ -88,7 +88,7 @@ func (d *Doctor) upgradesWithoutRoom(ctx context.Context, services []*rayv1.RayS
 			queue = claimants[s.Namespace][0]
 		}
 		gpus := milliGPUOf(s)
-		if obstacle := upgradeObstacle(gpus, cmp.Or(queue, d.Config.DefaultQueue), queues, limits, kinds); obstacle != "" {
+		if obstacle := upgradeObstacle(gpus, cmp.Or(queue, d.Config.DefaultQueue), queues, settings, kinds); obstacle != "" {
 			findings = append(findings, Finding{
 				Severity: Info,
 				Object:   serviceName(s),
@@ -119,7 +119,7 @@ func upgradeObstacle(milliGPU int64, queue string, queues map[string]*queuev2.Qu
 		return "the limits in the configuration pay for nodes with only " + snapshot.FormatGPUs(most*1000)
 	}
 	// In the scaling limits of a queue, the new cluster counts instead of the old one.
-	if most := affordableGPUs(slices.Collect(scaling.AllLimitsOf(s, s.Path(queue))), kinds); len(kinds) > 0 && most*1000 < milliGPU {
+	if most := affordableGPUs(slices.Collect(limits.SettingsOf(s, s.Path(queue))), kinds); len(kinds) > 0 && most*1000 < milliGPU {
 		return "the scaling limits of its queue pay for nodes with only " + snapshot.FormatGPUs(most*1000)
 	}
 	return ""

@@ -14,8 +14,8 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/test/framework/incidents"
 )
@@ -99,16 +99,16 @@ func TestAdvise(t *testing.T) {
 func TestRaiseKeepsTheOtherLimitsOfAnAnnotation(t *testing.T) {
 	const before = "{maxGPUs: 8, maxHourlyCost: 12, maxNodes: {a: 1, b: 2}}"
 	for _, c := range []struct {
-		kind scaling.LimitKind
+		kind limits.Kind
 		to   int64
 		want string
 	}{
-		{scaling.MaxHourlyCost, 15_368_000, `{maxGPUs: 8, maxHourlyCost: 15.37, maxNodes: {"a":1,"b":2}}`},
-		{scaling.MaxGPUsOfQueue, 12_000, `{maxGPUs: 12, maxHourlyCost: 12, maxNodes: {"a":1,"b":2}}`},
-		{scaling.MaxNodesOfQueue, 5, `{maxGPUs: 8, maxHourlyCost: 12, maxNodes: {"a":1,"b":5}}`},
+		{limits.MaxHourlyCost, 15_368_000, `{maxGPUs: 8, maxHourlyCost: 15.37, maxNodes: {"a":1,"b":2}}`},
+		{limits.MaxGPUsOfQueue, 12_000, `{maxGPUs: 12, maxHourlyCost: 12, maxNodes: {"a":1,"b":2}}`},
+		{limits.MaxNodesOfQueue, 5, `{maxGPUs: 8, maxHourlyCost: 12, maxNodes: {"a":1,"b":5}}`},
 	} {
-		limit := scaling.ExceededLimit{Kind: c.kind, Group: &snapshot.NodeGroup{Name: "b"}}
-		got := withRaise(before, scaling.Raise{ExceededLimit: limit, To: c.to})
+		limit := limits.Exceeded{Kind: c.kind, Group: &snapshot.NodeGroup{Name: "b"}}
+		got := withRaise(before, limits.Raise{Exceeded: limit, To: c.to})
 		if _, err := v1alpha1.ParseScalingAnnotation(got); got != c.want || err != nil {
 			t.Errorf("got %s (error %v), want %s", got, err, c.want)
 		}
@@ -118,21 +118,21 @@ func TestRaiseKeepsTheOtherLimitsOfAnAnnotation(t *testing.T) {
 // This fails for a row of the table of limits whose field is not in the configuration, or does not reach the snapshot.
 func TestEveryLimitCanBeRaised(t *testing.T) {
 	const to = 3_000_000
-	for kind := range scaling.NumLimitKinds {
+	for kind := range limits.NumKinds {
 		config := &v1alpha1.Config{NodeGroups: []v1alpha1.NodeGroup{{Name: "g"}}}
 		for _, queue := range []string{"", "team"} {
-			limit := scaling.ExceededLimit{Kind: kind, Queue: queue, Group: &snapshot.NodeGroup{Name: "g"}}
-			raiseIn(config, scaling.Raise{ExceededLimit: limit, To: to})
+			limit := limits.Exceeded{Kind: kind, Queue: queue, Group: &snapshot.NodeGroup{Name: "g"}}
+			raiseIn(config, limits.Raise{Exceeded: limit, To: to})
 		}
 		s := &snapshot.Snapshot{}
 		configured.AddLimits(s, config)
-		limits := s.PurchaseLimits["team"]
-		got, isSet := kind.OfQueue(&limits, "g")
+		ofTeam := s.PurchaseLimits["team"]
+		got, isSet := kind.OfQueue(&ofTeam, "g")
 		switch {
-		case kind == scaling.MaxNodesOfGroup:
+		case kind == limits.MaxNodesOfGroup:
 			got = int64(*config.NodeGroups[0].MaxNodes)
-		case kind == scaling.NotConfigured:
-			got, _ = scaling.MaxGPUsOfQueue.OfQueue(&limits, "g")
+		case kind == limits.NotConfigured:
+			got, _ = limits.MaxGPUsOfQueue.OfQueue(&ofTeam, "g")
 		case !isSet:
 			got, _ = kind.OfCluster(&s.Limits)
 		}

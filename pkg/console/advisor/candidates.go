@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
@@ -31,7 +31,7 @@ type candidate struct {
 
 	// These fields make the change in a simulation. configured has the limits to raise in the configuration.
 	edits               []edit
-	configured          []scaling.Raise
+	configured          []limits.Raise
 	liftsPurchaseLimits bool
 	// deleted is the workload to delete, if there is one.
 	deleted snapshot.ObjectRef

@@ -7,15 +7,15 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // raiseIn raises a limit in a configuration. It leaves the limits of the cloud alone, so a simulation still meets them.
-func raiseIn(config *v1alpha1.Config, r scaling.Raise) {
+func raiseIn(config *v1alpha1.Config, r limits.Raise) {
 	var section any = &config.Limits
 	value := r.Value()
 	switch {
-	case r.Kind == scaling.MaxNodesOfGroup:
+	case r.Kind == limits.MaxNodesOfGroup:
 		k := slices.IndexFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.Name == r.Group.Name })
 		if k < 0 {
 			return
@@ -31,8 +31,8 @@ func raiseIn(config *v1alpha1.Config, r scaling.Raise) {
 }
 
 // scalingOf returns the entry that has the limit of a queue. It adds one for a queue that may not buy anything yet.
-func scalingOf(config *v1alpha1.Config, r scaling.Raise) *v1alpha1.Scaling {
-	if r.Source == scaling.InDefaults {
+func scalingOf(config *v1alpha1.Config, r limits.Raise) *v1alpha1.Scaling {
+	if r.Source == limits.InDefaults {
 		return cmp.Or(config.Defaults.Scaling, &v1alpha1.Scaling{})
 	}
 	if config.Queues == nil {

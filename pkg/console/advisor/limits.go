@@ -17,7 +17,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
@@ -46,7 +46,7 @@ func raiseGPULimits(in overview.Input, remedy whatif.Remedy) (all candidate) {
 //
 // The first one raises each limit by the amount that package whatif has found. That may be too little, because whatif ignores
 // pod affinities, volumes and other waiting gangs. The second one therefore lifts all limits, and names no amount.
-func allowPurchases(in overview.Input, cluster *simulate.ClusterSnapshot, g *snapshot.Gang, raises []scaling.Raise) (alternatives []candidate) {
+func allowPurchases(in overview.Input, cluster *simulate.ClusterSnapshot, g *snapshot.Gang, raises []limits.Raise) (alternatives []candidate) {
 	if len(raises) > 0 {
 		c := annotateQueues(cluster, raises)
 		c.name, c.configured = nameOf(raises), slices.DeleteFunc(slices.Clone(raises), isAnnotated)
@@ -62,12 +62,12 @@ func allowPurchases(in overview.Input, cluster *simulate.ClusterSnapshot, g *sna
 	return alternatives
 }
 
-func isAnnotated(r scaling.Raise) bool {
-	return r.Source == scaling.InAnnotation || r.Source == scaling.InBudgetAnnotation
+func isAnnotated(r limits.Raise) bool {
+	return r.Source == limits.InAnnotation || r.Source == limits.InBudgetAnnotation
 }
 
 // nameOf describes raised limits with their amounts.
-func nameOf(raises []scaling.Raise) message.Text {
+func nameOf(raises []limits.Raise) message.Text {
 	var names []message.Text
 	for _, r := range raises {
 		owner := message.Plain("the cluster")
@@ -76,22 +76,22 @@ func nameOf(raises []scaling.Raise) message.Text {
 		}
 		var name message.Text
 		switch r.Kind {
-		case scaling.MaxHourlyCost:
+		case limits.MaxHourlyCost:
 			name = message.Format("Raise the budget of %s to %s/h", owner, overview.Hourly(roundUpToCent(r.To)))
-		case scaling.MaxMonthlyCost:
+		case limits.MaxMonthlyCost:
 			name = message.Format("Raise the monthly budget of %s to %s", owner, overview.Sum(snapshot.Dollars(r.To)))
-		case scaling.MaxGPUsOfQueue, scaling.NotConfigured:
+		case limits.MaxGPUsOfQueue, limits.NotConfigured:
 			name = message.Format("Let %s buy nodes with up to %s", owner, snapshot.FormatGPUs(r.To))
-		case scaling.MaxNewNodesPerHour:
+		case limits.MaxNewNodesPerHour:
 			name = message.Format("Let %s buy %s per hour", owner, plan.Count(int(r.To), "node"))
-		case scaling.MaxNodesOfCluster:
+		case limits.MaxNodesOfCluster:
 			name = message.Format("Let the cluster grow to %s", plan.Count(int(r.To), "node"))
-		case scaling.MaxNodesOfGroup:
+		case limits.MaxNodesOfGroup:
 			name = message.Format("Let node group %s grow to %s", r.Group.Name, plan.Count(int(r.To), "node"))
-		case scaling.MaxNodesOfQueue:
+		case limits.MaxNodesOfQueue:
 			name = message.Format("Let %s have %s of %s", owner, plan.Count(int(r.To), "node"), r.Group.Name)
 		default:
-			name = message.Format("Set %s", overview.Settings([]scaling.Raise{r}))
+			name = message.Format("Set %s", overview.Settings([]limits.Raise{r}))
 		}
 		names = append(names, name)
 	}
@@ -105,13 +105,13 @@ func roundUpToCent(micros int64) snapshot.Dollars {
 }
 
 // annotateQueues makes the raises whose limits are set in the annotations of Queues.
-func annotateQueues(cluster *simulate.ClusterSnapshot, raises []scaling.Raise) (c candidate) {
+func annotateQueues(cluster *simulate.ClusterSnapshot, raises []limits.Raise) (c candidate) {
 	for _, q := range cluster.Queues() {
 		changed := map[string]string{}
 		for _, r := range raises {
 			switch {
 			case !isAnnotated(r) || r.Queue != q.Name:
-			case r.Source == scaling.InBudgetAnnotation:
+			case r.Source == limits.InBudgetAnnotation:
 				changed[v1alpha1.MaxMonthlyCostAnnotation] = r.Value()
 			default:
 				const key = v1alpha1.ScalingAnnotation
@@ -133,7 +133,7 @@ func annotateQueues(cluster *simulate.ClusterSnapshot, raises []scaling.Raise) (
 }
 
 // withRaise returns the value of a scaling annotation in which one limit is raised, and all others are kept.
-func withRaise(annotation string, r scaling.Raise) string {
+func withRaise(annotation string, r limits.Raise) string {
 	limits := map[string]any{}
 	_ = yaml.Unmarshal([]byte(annotation), &limits) // An invalid annotation has no limits to keep.
 	value := json.Number(r.Value())

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
@@ -102,7 +102,7 @@ func forReadersOf(values message.Text, queues ...string) message.Text {
 }
 
 // ownersOf returns the queue to which each limit belongs, or the empty name for a limit of the cluster.
-func ownersOf(raises []scaling.Raise) (queues []string) {
+func ownersOf(raises []limits.Raise) (queues []string) {
 	for _, r := range raises {
 		queues = append(queues, r.Queue)
 	}

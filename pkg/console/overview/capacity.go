@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
@@ -55,11 +56,11 @@ func (f *finder) inFullSubnet(g *snapshot.NodeGroup) *snapshot.NodeGroup {
 }
 
 // addToLists suggests the configuration that adds a node group to some lists.
-func addToLists(lists []scaling.QueueLimits, group string) suggestion {
+func addToLists(lists []limits.Settings, group string) suggestion {
 	var entries []string
 	for _, list := range lists {
 		entry := "{scaling: {nodeGroups: [" + strings.Join(list.NodeGroups, ", ") + ", " + group + "]}}"
-		if list.Source == scaling.InDefaults { // No other list applies beside the default one.
+		if list.Source == limits.InDefaults { // No other list applies beside the default one.
 			return suggestToOperators("defaults: " + entry)
 		}
 		entries = append(entries, list.Queue+": "+entry)
@@ -98,7 +99,7 @@ func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.
 		if g.Zone != "" && g.Zone != refused.Zone {
 			where += ", in " + g.Zone
 		}
-		if lists := scaling.ListsExcluding(f.Snapshot, all[0].Queue, g.Name); len(lists) > 0 {
+		if lists := limits.ListsExcluding(f.Snapshot, all[0].Queue, g.Name); len(lists) > 0 {
 			return forOperators("Let the queue use %s", where), addToLists(lists, g.Name)
 		}
 		if nodes > g.Max {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
@@ -41,7 +41,7 @@ func (f *finder) allowPurchases(all []waiter) func() (message.Text, suggestion) 
 	return func() (message.Text, suggestion) {
 		remedy, first := f.remedyFor(all), all[0]
 		advice := statusText(first.status, first.status.Advice)
-		k := slices.IndexFunc(remedy.Scaling, func(r scaling.Raise) bool { return r.Kind == scaling.NotConfigured })
+		k := slices.IndexFunc(remedy.Scaling, func(r limits.Raise) bool { return r.Kind == limits.NotConfigured })
 		if k < 0 {
 			return advice, f.explainCommand(first.Gang)
 		}
@@ -83,20 +83,20 @@ func assumption(r whatif.Remedy) message.Text {
 }
 
 // Settings says where some limits on purchases are set and which values they need, as in "maxNodes of ... to 5".
-func Settings(raises []scaling.Raise) message.Text {
+func Settings(raises []limits.Raise) message.Text {
 	var settings []message.Text
 	for _, r := range raises {
-		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.ExceededLimit), valueWithUnit(r)))
+		settings = append(settings, message.Format("%s to %s", explain.Setting(&r.Exceeded), valueWithUnit(r)))
 	}
 	return message.List(settings...)
 }
 
 // valueWithUnit returns the new value of a limit. The unit of a budget is in parentheses, because it must not be copied into the setting.
-func valueWithUnit(r scaling.Raise) string {
+func valueWithUnit(r limits.Raise) string {
 	switch r.Kind.Unit() {
-	case scaling.DollarsPerHour:
+	case limits.DollarsPerHour:
 		return r.Value() + " (dollars per hour)"
-	case scaling.DollarsPerMonth:
+	case limits.DollarsPerMonth:
 		return r.Value() + " (dollars per month)"
 	default:
 		return r.Value()

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // QueueDetails is a queue with its workloads, and what it has used during the last day.
@@ -58,8 +58,8 @@ func QueueOf(in Input, viewer Viewer, name string) *QueueDetails {
 			out.Hourly += HourlyCharge(v.tariff, g)
 		}
 	}
-	for l := range scaling.AllLimitsOf(in.Snapshot, in.Snapshot.Path(name)) {
-		isOfChildren := l.Source == scaling.InDefaults && len(below) > 1 // The defaults apply to each leaf queue.
+	for l := range limits.SettingsOf(in.Snapshot, in.Snapshot.Path(name)) {
+		isOfChildren := l.Source == limits.InDefaults && len(below) > 1 // The defaults apply to each leaf queue.
 		if l.Queue == name && l.MaxHourlyCost != nil && !isOfChildren {
 			out.Budget = min(*l.MaxHourlyCost, cmp.Or(out.Budget, *l.MaxHourlyCost))
 		}

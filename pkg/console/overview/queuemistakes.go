@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -66,7 +66,7 @@ func (f *finder) checkHourlyLimit(q *snapshot.Queue) {
 	if q.Scaling == nil || q.Scaling.MaxHourlyCost == nil {
 		return
 	}
-	mayUse := func(g *snapshot.NodeGroup) bool { return scaling.MayBuyFrom(f.Snapshot, q.Name, g.Name) }
+	mayUse := func(g *snapshot.NodeGroup) bool { return limits.MayBuyFrom(f.Snapshot, q.Name, g.Name) }
 	groups := slices.DeleteFunc(slices.Clone(f.Snapshot.NodeGroups), func(g *snapshot.NodeGroup) bool { return g.Max == 0 || !mayUse(g) })
 	if len(groups) == 0 {
 		return

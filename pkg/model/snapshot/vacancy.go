@@ -37,3 +37,6 @@ func (g *Gang) IsReplica() bool {
 	kind := g.RootOwner.Kind
 	return kind == "Deployment" || kind == "StatefulSet" || kind == "LeaderWorkerSet" || kind == "RayService"
 }
+
+// PodCreationTimeout is how long capacity is held for pods that a controller is about to create.
+const PodCreationTimeout = time.Minute

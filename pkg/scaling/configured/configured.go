@@ -1,5 +1,5 @@
 // Package configured reads the scaling limits from the configuration and from the annotations of Queues. Both the manager and the
-// commands use it, so that scaling.AllLimitsOf gives them the same answer.
+// commands use it, so that limits.SettingsOf gives them the same answer.
 package configured
 
 import (

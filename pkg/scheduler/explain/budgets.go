@@ -4,7 +4,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -12,7 +12,7 @@ import (
 // server, so the texts have no exact amounts apart from the budget itself.
 
 // BudgetStatus returns the status of a budget, with a warning if it is spent or the forecast exceeds it.
-func BudgetStatus(b scaling.Budget, forecast snapshot.Dollars) *plan.BudgetStatus {
+func BudgetStatus(b limits.Budget, forecast snapshot.Dollars) *plan.BudgetStatus {
 	s := &plan.BudgetStatus{Allowed: b.Allowed, Spent: b.Spent, Forecast: forecast, Resets: b.Resets}
 	switch {
 	case b.IsSpent():
@@ -35,7 +35,7 @@ func payer(queue string) message.Text {
 	return message.Queue(queue)
 }
 
-func spentText(l *scaling.ExceededLimit) message.Text {
+func spentText(l *limits.Exceeded) message.Text {
 	return message.Format("%s has spent its monthly budget of %s", payer(l.Queue), snapshot.Dollars(l.Allowed))
 }
 
@@ -67,7 +67,7 @@ func overBudgetSteps(o *facts.OverBudget) (action, advice message.Text) {
 }
 
 // buyAfterResetSteps is for non-preemptible work, which may still use existing nodes when a budget is spent.
-func buyAfterResetSteps(l *scaling.ExceededLimit) (action, advice message.Text) {
+func buyAfterResetSteps(l *limits.Exceeded) (action, advice message.Text) {
 	action = message.Plain("It starts when capacity is free")
 	if !l.Until.IsZero() {
 		action = message.Format("%s, or buys nodes when the budget resets on %s", action, date(l.Until))
@@ -76,8 +76,8 @@ func buyAfterResetSteps(l *scaling.ExceededLimit) (action, advice message.Text) 
 }
 
 // raiseBudgetAdvice says who can raise a budget, and where.
-func raiseBudgetAdvice(l *scaling.ExceededLimit) message.Text {
-	if l.Source == scaling.InBudgetAnnotation {
+func raiseBudgetAdvice(l *limits.Exceeded) message.Text {
+	if l.Source == limits.InBudgetAnnotation {
 		return message.Format("Anybody who may edit the Queue can raise %s", Setting(l))
 	}
 	return message.Format("The administrator of capmgr can raise %s", Setting(l))

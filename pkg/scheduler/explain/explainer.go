@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -51,9 +52,9 @@ type Explainer struct {
 	places          map[string][]*gang.Info // This has the first waiting gangs of each queue.
 	borrowers       [snapshot.NumDimensions][]*queue.Queue
 	borrowerTexts   map[borrowerKey]message.Text
-	limitUsers      map[plan.ScalingLimit][]scaling.User
-	limitTexts      map[scaling.ExceededLimit]message.Text
-	raiseTexts      map[scaling.ExceededLimit]message.Text
+	limitUsers      map[plan.ScalingLimit][]limits.User
+	limitTexts      map[limits.Exceeded]message.Text
+	raiseTexts      map[limits.Exceeded]message.Text
 	obstacleTexts   obstacleTexts
 	terminating     []*gang.Info // These gangs have terminating pods.
 	nodesTexts      map[nodesKey]message.Text
@@ -68,9 +69,9 @@ func New(d Decision) *Explainer {
 		Decision:      d,
 		places:        map[string][]*gang.Info{},
 		borrowerTexts: map[borrowerKey]message.Text{},
-		limitUsers:    map[plan.ScalingLimit][]scaling.User{},
-		limitTexts:    map[scaling.ExceededLimit]message.Text{},
-		raiseTexts:    map[scaling.ExceededLimit]message.Text{},
+		limitUsers:    map[plan.ScalingLimit][]limits.User{},
+		limitTexts:    map[limits.Exceeded]message.Text{},
+		raiseTexts:    map[limits.Exceeded]message.Text{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]message.Text{},
 		resultTexts:   make(map[*facts.Outcome]*resultTexts, len(d.Outcomes)),

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
 
 // This file says what the idle policy of a queue does to a workload.
@@ -48,7 +48,7 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 		since := g.SuspensionPreventedAt().Add(-2 * g.Ray.IdleTimeout)
 		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work for them since %s", date(since)))
 		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
-	case len(g.Elastic) > 0 && scaling.StaysIdle(g.Gang, policy, now):
+	case len(g.Elastic) > 0 && workers.StaysIdle(g.Gang, policy, now):
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}
 }
@@ -107,7 +107,7 @@ func reclaimText(g *gang.Info, policy snapshot.IdlePolicy, idle snapshot.Idlenes
 func losesIdleWorkers(g *gang.Info, policy snapshot.IdlePolicy) bool {
 	goesAsWhole := g.End != nil && policy.Action == snapshot.ReclaimWhenNeeded
 	hasElasticWorkers := func(grp snapshot.Subgroup) bool {
-		return grp.Workers != nil && grp.Workers.Replicas > scaling.IdleReplicas(g.Gang, &grp)
+		return grp.Workers != nil && grp.Workers.Replicas > workers.IdleReplicas(g.Gang, &grp)
 	}
 	return g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr && !goesAsWhole && slices.ContainsFunc(g.Groups, hasElasticWorkers)
 }
@@ -131,7 +131,7 @@ func IdleTooLong(g *snapshot.Gang, policy snapshot.IdlePolicy) message.Text {
 // suspensionText says why a gang is suspended although no other gang needs its capacity.
 func suspensionText(s *snapshot.Snapshot, step plan.Suspend) message.Text {
 	g := s.Gang(step.Gang.GangID())
-	switch policy := scaling.IdlePolicyOf(s, g); {
+	switch policy := workers.IdlePolicyOf(s, g); {
 	case step.Mode == snapshot.SuspendedAtMaxRuntime:
 		return message.Format("it has run for the %s that %s allows", policy.MaxRuntime, message.Queue(g.Queue))
 	case g.IsAbandoned() && g.RayUnattendedSince().IsZero(): // Only the policy acts without Ray's confirmation.

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -25,9 +26,9 @@ func queueSetting(l *queue.Exceeded) message.Text {
 // exceedsLimitAdvice names the limit that a gang exceeds, and the limits on purchases that would stop it next.
 func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) message.Text {
 	var next []message.Text
-	for limits := range scaling.AllLimitsOf(x.Snapshot, x.Queues.ByName[g.Queue].Path) {
-		if l.Resource == snapshot.GPU && limits.MaxGPUs != nil && *limits.MaxGPUs*1000 < l.Requested {
-			next = append(next, settingIn(limits.Source, limits.Queue, "maxGPUs"))
+	for settings := range limits.SettingsOf(x.Snapshot, x.Queues.ByName[g.Queue].Path) {
+		if l.Resource == snapshot.GPU && settings.MaxGPUs != nil && *settings.MaxGPUs*1000 < l.Requested {
+			next = append(next, settingIn(settings.Source, settings.Queue, "maxGPUs"))
 		}
 	}
 	advice := message.Format("Request less, or ask an administrator to raise %s", queueSetting(l))
@@ -38,12 +39,12 @@ func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) mess
 }
 
 // allowPurchasesAdvice says how to let a queue buy nodes.
-func (x *Explainer) allowPurchasesAdvice(l *scaling.ExceededLimit) message.Text {
+func (x *Explainer) allowPurchasesAdvice(l *limits.Exceeded) message.Text {
 	annotation := message.Format("the annotation capmgr.io/scaling of %s", message.Queue(l.Queue))
-	if l.Source == scaling.InAnnotation {
+	if l.Source == limits.InAnnotation {
 		return message.Format("Correct %s: %s", annotation, x.Snapshot.Queue(l.Queue).Scaling.Invalid)
 	}
-	if l.Source == scaling.InBudgetAnnotation {
+	if l.Source == limits.InBudgetAnnotation {
 		return message.Format("Correct %s: %s", Setting(l), x.Snapshot.Queue(l.Queue).MonthlyBudget.Invalid)
 	}
 	return message.Format("To let it buy nodes, set %s, or give the queue scaling limits in the configuration", annotation)
@@ -103,7 +104,7 @@ func (x *Explainer) isSurge(g *gang.Info) bool {
 }
 
 // raiseAdvice says which setting would have to be raised. Many gangs usually get the same advice.
-func (x *Explainer) raiseAdvice(l *scaling.ExceededLimit) message.Text {
+func (x *Explainer) raiseAdvice(l *limits.Exceeded) message.Text {
 	text, isKnown := x.raiseTexts[*l]
 	if !isKnown {
 		text = message.Format("An administrator can raise %s", Setting(l))
@@ -113,25 +114,25 @@ func (x *Explainer) raiseAdvice(l *scaling.ExceededLimit) message.Text {
 }
 
 // purchaseLimitText says how many nodes are needed, which limit on purchases is in the way, and who uses it.
-func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Text {
+func purchaseLimitText(l *limits.Exceeded, users message.Text) message.Text {
 	more, used := moreNodesText(l), ""
 	switch {
-	case l.Kind == scaling.NotConfigured:
+	case l.Kind == limits.NotConfigured:
 		return message.Format("%s is not configured to buy nodes", payer(l.Queue))
-	case l.Kind == scaling.MaxGPUsOfQueue && l.Allowed == 0:
+	case l.Kind == limits.MaxGPUsOfQueue && l.Allowed == 0:
 		return message.Format("no GPUs may be purchased for %s", payer(l.Queue))
-	case l.Kind == scaling.MaxMonthlyCost:
+	case l.Kind == limits.MaxMonthlyCost:
 		return message.Format("it needs %s, but %s", more, spentText(l))
-	case l.Kind == scaling.MaxHourlyCost:
+	case l.Kind == limits.MaxHourlyCost:
 		more += fmt.Sprintf(" at %s/h per node", l.Group.Price)
 	}
 	switch {
 	case l.Used == 0:
-	case l.Kind == scaling.MaxHourlyCost:
+	case l.Kind == limits.MaxHourlyCost:
 		used = fmt.Sprintf(" and already spends %s/h", snapshot.Dollars(l.Used))
-	case l.Kind.Unit() == scaling.GPUs:
+	case l.Kind.Unit() == limits.GPUs:
 		used = " and already uses " + snapshot.FormatMilli(l.Used)
-	case l.Kind == scaling.MaxNewNodesPerHour:
+	case l.Kind == limits.MaxNewNodesPerHour:
 		used = fmt.Sprintf(" and has already bought %d", l.Used)
 	default:
 		used = fmt.Sprintf(" and already has %d", l.Used)
@@ -141,43 +142,43 @@ func purchaseLimitText(l *scaling.ExceededLimit, users message.Text) message.Tex
 }
 
 // otherNodesText counts the nodes that the gang also needs from other node groups. It is empty if they make no difference.
-func otherNodesText(l *scaling.ExceededLimit) string {
+func otherNodesText(l *limits.Exceeded) string {
 	nodes := ", as well as " + plan.Count(l.OtherNodes, "other node")
 	switch {
 	case l.OtherNodes == 0:
 		return ""
-	case l.Kind == scaling.MaxHourlyCost:
+	case l.Kind == limits.MaxHourlyCost:
 		return fmt.Sprintf("%s for %s/h in total", nodes, snapshot.Dollars(l.OfOthers))
-	case l.Kind == scaling.MaxGPUsOfQueue:
+	case l.Kind == limits.MaxGPUsOfQueue:
 		return fmt.Sprintf("%s with %s in total", nodes, snapshot.GPU.Format(l.OfOthers))
 	}
 	return nodes
 }
 
 // allowanceText says how much a limit on purchases allows.
-func allowanceText(l *scaling.ExceededLimit) message.Text {
+func allowanceText(l *limits.Exceeded) message.Text {
 	whose, nodes := payer(l.Queue), plan.Count(int(l.Allowed), "node")
 	switch l.Kind {
-	case scaling.MaxNodesOfGroup:
+	case limits.MaxNodesOfGroup:
 		return message.Format("node group %s may have at most %s", l.Group.Name, nodes)
-	case scaling.MaxNodesOfQueue:
+	case limits.MaxNodesOfQueue:
 		return message.Format("%s may have at most %s of %s", whose, nodes, l.Group.Name)
-	case scaling.MaxNewNodesPerHour:
+	case limits.MaxNewNodesPerHour:
 		return message.Format("%s may buy at most %s per hour", whose, nodes)
-	case scaling.MaxHourlyCost:
+	case limits.MaxHourlyCost:
 		return message.Format("%s may spend at most %s/h", whose, snapshot.Dollars(l.Allowed))
-	case scaling.MaxMonthlyCost:
+	case limits.MaxMonthlyCost:
 		return spentText(l)
-	case scaling.MaxGPUsOfQueue:
+	case limits.MaxGPUsOfQueue:
 		return message.Format("%s may use at most %s of purchased nodes", whose, snapshot.GPU.Format(l.Allowed))
-	case scaling.MaxNodesOfCluster:
+	case limits.MaxNodesOfCluster:
 		return message.Format("%s may have at most %s", whose, plan.Count(int(l.Allowed), "purchased node"))
 	}
 	return message.Format("%s allows at most %s", Setting(l), l.Kind.Unit().Format(l.Allowed))
 }
 
 // moreNodesText counts the nodes that are needed, as in "2 more nodes with 4 GPUs each".
-func moreNodesText(l *scaling.ExceededLimit) string {
+func moreNodesText(l *limits.Exceeded) string {
 	nodes := plan.Count(l.Count, "more node")
 	switch t := l.Group.Template; {
 	case t == nil || t.Allocatable.MilliGPU == 0:
@@ -212,7 +213,7 @@ func (x *Explainer) exceedsAlone(r *facts.Result) bool {
 	if u == nil || u.Limit == nil || r.Item == nil || x.Market == nil {
 		return false
 	}
-	isFinal := func(l *scaling.ExceededLimit) bool {
+	isFinal := func(l *limits.Exceeded) bool {
 		return (l.OtherNodes > 0 && l.IsExceededAlone()) || x.Market.Limits.NeverAllow(r.Item.Gang.Queue, l.Group, l.Count)
 	}
 	mayHelpLater := func(other scaling.Refusal) bool {

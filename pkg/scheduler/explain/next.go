@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -58,11 +59,11 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		action, _ = plainSteps(noNodeFitsSteps(r))
 		return action, x.allowPurchasesAdvice(r.Unavailable.Limit)
 	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		if l := r.Unavailable.Limit; l.Kind == scaling.MaxMonthlyCost {
+		if l := r.Unavailable.Limit; l.Kind == limits.MaxMonthlyCost {
 			return buyAfterResetSteps(l)
 		}
 		advice = x.raiseAdvice(r.Unavailable.Limit)
-		if l := r.Unavailable.Limit; l.Kind == scaling.MaxNewNodesPerHour && int64(l.Count+l.OtherNodes) <= l.Allowed {
+		if l := r.Unavailable.Limit; l.Kind == limits.MaxNewNodesPerHour && int64(l.Count+l.OtherNodes) <= l.Allowed {
 			return message.Plain("capmgr buys the nodes when the hourly limit allows it"), advice
 		}
 		return message.Plain("It starts when capacity is free or the limit is raised"), advice

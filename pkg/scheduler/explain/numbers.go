@@ -4,7 +4,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // This file attaches the numbers of a status to its text, so that they can be checked without reading the sentences.
@@ -25,20 +25,20 @@ func partText(kind plan.FactKind, of string, n, total int, noun string) message.
 }
 
 // withLimitFacts is for a text that says which nodes are needed, what a scaling limit allows, and how much of it is used.
-func withLimitFacts(l *scaling.ExceededLimit, text message.Text) message.Text {
+func withLimitFacts(l *limits.Exceeded, text message.Text) message.Text {
 	text = plan.Fact{Kind: plan.FactNeededNodes, Amount: int64(l.Count)}.In(text)
 	if t := l.Group.Template; t != nil {
 		text = plan.Fact{Kind: plan.FactGPUsOfGroup, Of: l.Group.Name, Amount: t.Allocatable.MilliGPU}.In(text)
 	}
 	use := plan.Fact{Amount: l.Used, Total: l.Allowed}
 	switch {
-	case l.Kind == scaling.MaxNodesOfGroup:
+	case l.Kind == limits.MaxNodesOfGroup:
 		use.Kind, use.Of = plan.FactNodesOfGroup, l.Group.Name
-	case l.Kind == scaling.MaxGPUsOfQueue:
+	case l.Kind == limits.MaxGPUsOfQueue:
 		use.Kind, use.Of = plan.FactPurchasedGPUs, l.Queue
-	case l.Kind == scaling.MaxNodesOfCluster:
+	case l.Kind == limits.MaxNodesOfCluster:
 		use.Kind = plan.FactNodesOfCluster
-	case l.Kind == scaling.MaxHourlyCost && l.Queue == "":
+	case l.Kind == limits.MaxHourlyCost && l.Queue == "":
 		use.Kind = plan.FactCostOfCluster
 	default:
 		return text

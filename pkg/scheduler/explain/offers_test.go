@@ -5,6 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 func TestUnavailability(t *testing.T) {
@@ -42,11 +43,11 @@ func TestUnavailability(t *testing.T) {
 }
 
 func TestRefusalOfALimitedNodeGroup(t *testing.T) {
-	for want, limit := range map[string]scaling.ExceededLimit{
-		"the pods need 6 nodes, but the limit is 4":                             {Kind: scaling.MaxNodesOfGroup, Count: 6, Allowed: 4},
-		"the pods need 3 more nodes, but the limit of 4 leaves room for only 2": {Kind: scaling.MaxNodesOfGroup, Count: 3, Used: 2, Allowed: 4},
-		"the limit of 4 nodes is reached":                                       {Kind: scaling.MaxNodesOfGroup, Count: 3, Used: 4, Allowed: 4},
-		"the queue's limit of 1 node is reached":                                {Kind: scaling.MaxNodesOfQueue, Count: 1, Used: 1, Allowed: 1},
+	for want, limit := range map[string]limits.Exceeded{
+		"the pods need 6 nodes, but the limit is 4":                             {Kind: limits.MaxNodesOfGroup, Count: 6, Allowed: 4},
+		"the pods need 3 more nodes, but the limit of 4 leaves room for only 2": {Kind: limits.MaxNodesOfGroup, Count: 3, Used: 2, Allowed: 4},
+		"the limit of 4 nodes is reached":                                       {Kind: limits.MaxNodesOfGroup, Count: 3, Used: 4, Allowed: 4},
+		"the queue's limit of 1 node is reached":                                {Kind: limits.MaxNodesOfQueue, Count: 1, Used: 1, Allowed: 1},
 	} {
 		if got := refusalText(&scaling.Refusal{Offer: &scaling.Offer{}, Resource: snapshot.NumDimensions, Limit: &limit}); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)

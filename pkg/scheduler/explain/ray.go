@@ -5,7 +5,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -55,7 +55,7 @@ func (x *Explainer) CeilingText(r *facts.Result) message.Text {
 	switch {
 	case r.Limit != nil:
 		return queueAllowanceText(r.Limit)
-	case r.Unavailable != nil && r.Unavailable.Limit != nil && r.Unavailable.Limit.Kind != scaling.NotConfigured:
+	case r.Unavailable != nil && r.Unavailable.Limit != nil && r.Unavailable.Limit.Kind != limits.NotConfigured:
 		return allowanceText(r.Unavailable.Limit)
 	}
 	return message.Format("with that many, the next one would wait: %s", x.Text(r))

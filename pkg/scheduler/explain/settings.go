@@ -2,12 +2,12 @@ package explain
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/message"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Setting names the field that sets a limit, and where that field is.
-func Setting(e *scaling.ExceededLimit) message.Text {
-	if e.Kind == scaling.MaxNodesOfGroup {
+func Setting(e *limits.Exceeded) message.Text {
+	if e.Kind == limits.MaxNodesOfGroup {
 		if e.ProviderLimit != "" {
 			return message.Format("the number of nodes of node group %s under %s", e.Group.Name, e.ProviderLimit)
 		}
@@ -27,15 +27,15 @@ func Setting(e *scaling.ExceededLimit) message.Text {
 }
 
 // settingIn says where a field of a queue's limits is set. Without a queue, the field is one of the cluster's limits.
-func settingIn(s scaling.Source, queue, field string) message.Text {
+func settingIn(s limits.Source, queue, field string) message.Text {
 	switch {
 	case queue == "":
 		return message.Format("limits.%s in the configuration", field)
-	case s == scaling.InAnnotation:
+	case s == limits.InAnnotation:
 		return message.Format("%s in the annotation capmgr.io/scaling of %s", field, message.Queue(queue))
-	case s == scaling.InBudgetAnnotation:
+	case s == limits.InBudgetAnnotation:
 		return message.Format("the annotation capmgr.io/max-monthly-cost of %s", message.Queue(queue))
-	case s == scaling.InDefaults:
+	case s == limits.InDefaults:
 		return message.Format("defaults.scaling.%s in the configuration", field)
 	}
 	return message.Format("scaling.%s of %s in the configuration", field, message.Queue(queue))

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -135,36 +135,36 @@ func TestLimitText(t *testing.T) {
 
 func TestPurchaseLimitText(t *testing.T) {
 	g := &snapshot.NodeGroup{Name: "g5", Price: 1_006_000}
-	for want, l := range map[string]scaling.ExceededLimit{
+	for want, l := range map[string]limits.Exceeded{
 		"it needs 2 more nodes, but node group g5 may have at most 4 nodes and already has 3": {
-			Kind: scaling.MaxNodesOfGroup, Count: 2, Used: 3, Allowed: 4,
+			Kind: limits.MaxNodesOfGroup, Count: 2, Used: 3, Allowed: 4,
 		},
 		"it needs 2 more nodes, but the cluster may have at most 2 purchased nodes and already has 1": {
-			Kind: scaling.MaxNodesOfCluster, Count: 2, Used: 1, Allowed: 2,
+			Kind: limits.MaxNodesOfCluster, Count: 2, Used: 1, Allowed: 2,
 		},
 		"it needs 1 more node, but the cluster may buy at most 10 nodes per hour and has already bought 10": {
-			Kind: scaling.MaxNewNodesPerHour, Count: 1, Used: 10, Allowed: 10,
+			Kind: limits.MaxNewNodesPerHour, Count: 1, Used: 10, Allowed: 10,
 		},
 		"it needs 1 more node at $1.006/h per node, but the cluster may spend at most $2.00/h and already spends $1.006/h": {
-			Kind: scaling.MaxHourlyCost, Count: 1, Used: 1_006_000, Allowed: 2_000_000,
+			Kind: limits.MaxHourlyCost, Count: 1, Used: 1_006_000, Allowed: 2_000_000,
 		},
 		"it needs 2 more nodes at $1.006/h per node, but queue q may spend at most $1.50/h": {
-			Kind: scaling.MaxHourlyCost, Queue: "q", Count: 2, Allowed: 1_500_000,
+			Kind: limits.MaxHourlyCost, Queue: "q", Count: 2, Allowed: 1_500_000,
 		},
 		"no GPUs may be purchased for queue q": {
-			Kind: scaling.MaxGPUsOfQueue, Queue: "q", Count: 1,
+			Kind: limits.MaxGPUsOfQueue, Queue: "q", Count: 1,
 		},
 		"it needs 2 more nodes, but queue q may use at most 2 GPUs of purchased nodes and already uses 1": {
-			Kind: scaling.MaxGPUsOfQueue, Queue: "q", Count: 2, Used: 1000, Allowed: 2000,
+			Kind: limits.MaxGPUsOfQueue, Queue: "q", Count: 2, Used: 1000, Allowed: 2000,
 		},
 		"it needs 2 more nodes, but queue q may have at most 1 node of g5": {
-			Kind: scaling.MaxNodesOfQueue, Queue: "q", Count: 2, Allowed: 1,
+			Kind: limits.MaxNodesOfQueue, Queue: "q", Count: 2, Allowed: 1,
 		},
 		"it needs 2 more nodes, but queue q may buy at most 3 nodes per hour and has already bought 2": {
-			Kind: scaling.MaxNewNodesPerHour, Queue: "q", Count: 2, Used: 2, Allowed: 3,
+			Kind: limits.MaxNewNodesPerHour, Queue: "q", Count: 2, Used: 2, Allowed: 3,
 		},
 		"queue q is not configured to buy nodes": {
-			Kind: scaling.NotConfigured, Queue: "q",
+			Kind: limits.NotConfigured, Queue: "q",
 		},
 	} {
 		l.Group = g

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -87,7 +88,7 @@ func resizeText(g *snapshot.Gang, workerGroup string, cause plan.Cause, granted 
 		return message.Format("the cluster has been idle for %s", g.Ray.IdleTimeout)
 	case plan.SurplusIdle:
 		return message.Format("idle for %s and above the %d desired replicas",
-			scaling.SurplusIdleTimeout, g.Group(workerGroup).Workers.DesiredReplicas)
+			workers.SurplusIdleTimeout, g.Group(workerGroup).Workers.DesiredReplicas)
 	case plan.ChangedByOthers:
 		return message.Plain("another client changed replicas")
 	}

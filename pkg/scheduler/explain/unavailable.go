@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -25,10 +26,10 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 		fit = fit.Then("capmgr cannot buy nodes for the %s", one)
 	}
 	switch {
-	case u.Limit != nil && (u.Limit.Kind == scaling.MaxNodesOfGroup || u.Limit.Kind == scaling.MaxNodesOfQueue):
+	case u.Limit != nil && (u.Limit.Kind == limits.MaxNodesOfGroup || u.Limit.Kind == limits.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.
 		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(x.refusals(r, u.Limit.Group)))
-	case u.Limit != nil && u.Limit.Kind == scaling.NotConfigured && r.Nodes != nil:
+	case u.Limit != nil && u.Limit.Kind == limits.NotConfigured && r.Nodes != nil:
 		// The existing nodes are all that the queue can use.
 		return followedBy(x.NodesText(r), x.exceededLimitText(r))
 	case u.Limit != nil && u.Offer != nil:
@@ -213,22 +214,22 @@ func refusalText(r *scaling.Refusal) message.Text {
 		return message.Plain(Unavailability(r.Offer))
 	case r.WastesGPUs:
 		return message.Plain("GPU nodes are not bought for pods without GPUs")
-	case r.Limit.Kind == scaling.MaxNodesOfGroup, r.Limit.Kind == scaling.MaxNodesOfQueue:
+	case r.Limit.Kind == limits.MaxNodesOfGroup, r.Limit.Kind == limits.MaxNodesOfQueue:
 		return tooFewNodesText(r.Limit)
-	case r.Limit.Kind == scaling.NotConfigured:
+	case r.Limit.Kind == limits.NotConfigured:
 		return message.Plain("the queue is not configured to buy nodes")
-	case r.Limit.Kind == scaling.MaxMonthlyCost:
+	case r.Limit.Kind == limits.MaxMonthlyCost:
 		return message.Plain("the monthly budget is spent")
-	case r.Limit.Kind == scaling.MaxHourlyCost:
+	case r.Limit.Kind == limits.MaxHourlyCost:
 		return message.Format("at %s/h per node, the purchase would exceed %s", r.Limit.Group.Price, Setting(r.Limit))
 	}
 	return message.Format("the purchase would exceed %s", Setting(r.Limit))
 }
 
 // tooFewNodesText says why a limit on the number of nodes in a group does not allow a purchase.
-func tooFewNodesText(l *scaling.ExceededLimit) message.Text {
+func tooFewNodesText(l *limits.Exceeded) message.Text {
 	limit := "the limit"
-	if l.Kind == scaling.MaxNodesOfQueue {
+	if l.Kind == limits.MaxNodesOfQueue {
 		limit = "the queue's limit"
 	}
 	switch {

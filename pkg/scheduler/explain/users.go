@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -117,8 +117,8 @@ func includesText(parts []message.Text, suffix string) message.Text {
 }
 
 // purchaseUsersText names the largest users of a limit on purchases.
-func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
-	if l.Used == 0 || l.Kind == scaling.NotConfigured {
+func (x *Explainer) purchaseUsersText(l *limits.Exceeded) message.Text {
+	if l.Used == 0 || l.Kind == limits.NotConfigured {
 		return message.Text{}
 	}
 	key := l.ID()
@@ -131,12 +131,12 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 			break
 		}
 		switch name := x.buyerName(u.Gang, l.Kind); {
-		case l.Kind.Unit() == scaling.DollarsPerHour: // What another team pays is hidden with its name.
+		case l.Kind.Unit() == limits.DollarsPerHour: // What another team pays is hidden with its name.
 			if u.Used == l.Used {
 				return message.Format("All of that is for %s", name)
 			}
 			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
-		case l.Kind == scaling.MaxNodesOfGroup:
+		case l.Kind == limits.MaxNodesOfGroup:
 			uses = append(uses, message.Format("%s for %s", countText(plan.FactNodesOfUser, l.Group.Name, int(u.Used), "node"), name))
 		default:
 			uses = append(uses, message.Format("%s for %s", l.Kind.Unit().Format(u.Used), name))
@@ -146,10 +146,10 @@ func (x *Explainer) purchaseUsersText(l *scaling.ExceededLimit) message.Text {
 }
 
 // buyerName names what nodes were bought for.
-func (x *Explainer) buyerName(key string, kind scaling.LimitKind) message.Text {
+func (x *Explainer) buyerName(key string, kind limits.Kind) message.Text {
 	o, _ := snapshot.ParseObjectRef(key)
 	switch owner := x.Snapshot.WarmOwner(o); {
-	case key == "" && kind == scaling.MaxNewNodesPerHour:
+	case key == "" && kind == limits.MaxNewNodesPerHour:
 		return message.Plain("spare capacity")
 	case key == "":
 		return message.Plain("unused capacity")

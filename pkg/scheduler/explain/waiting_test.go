@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -156,8 +157,8 @@ func TestResultText(t *testing.T) {
 		refusal.Offer, refusal.Constraint = g5, &snapshot.TopologyConstraint{Levels: []string{"rack"}, Required: 1}
 		return facts.Result{Reason: plan.TopologyPlacementFailed, Unavailable: &scaling.Unavailable{Domain: &refusal}}
 	}
-	hourly := &scaling.ExceededLimit{Kind: scaling.MaxNewNodesPerHour, Group: g5.Group, Count: 2, Used: 3, Allowed: 4}
-	f.x.limitUsers[hourly.ID()] = []scaling.User{{Gang: "job/vision/serve", Used: 2}, {Used: 1}}
+	hourly := &limits.Exceeded{Kind: limits.MaxNewNodesPerHour, Group: g5.Group, Count: 2, Used: 3, Allowed: 4}
+	f.x.limitUsers[hourly.ID()] = []limits.User{{Gang: "job/vision/serve", Used: 2}, {Used: 1}}
 	f.x.users = map[*queue.Queue]*largestUsers{f.queue: {snapshot.GPU: {{f.Info, 2000}}}}
 	block := &scaling.Offer{Group: g5.Group, Unavailable: scaling.ReservationBegins, Begins: noon}
 	for _, test := range []struct {
@@ -212,15 +213,15 @@ func TestResultText(t *testing.T) {
 
 func TestSetting(t *testing.T) {
 	g5 := &snapshot.NodeGroup{Name: "g5"}
-	for want, limit := range map[string]scaling.ExceededLimit{
-		"maxNodes of node group g5 in the configuration":       {Kind: scaling.MaxNodesOfGroup, Group: g5},
-		"limits.maxNodes in the configuration":                 {Kind: scaling.MaxNodesOfCluster},
-		"scaling.maxGPUs of queue team-a in the configuration": {Kind: scaling.MaxGPUsOfQueue, Queue: "team-a"},
+	for want, limit := range map[string]limits.Exceeded{
+		"maxNodes of node group g5 in the configuration":       {Kind: limits.MaxNodesOfGroup, Group: g5},
+		"limits.maxNodes in the configuration":                 {Kind: limits.MaxNodesOfCluster},
+		"scaling.maxGPUs of queue team-a in the configuration": {Kind: limits.MaxGPUsOfQueue, Queue: "team-a"},
 		"defaults.scaling.maxNodes.g5 in the configuration": {
-			Kind: scaling.MaxNodesOfQueue, Group: g5, Queue: "team-a", Source: scaling.InDefaults,
+			Kind: limits.MaxNodesOfQueue, Group: g5, Queue: "team-a", Source: limits.InDefaults,
 		},
 		"maxHourlyCost in the annotation capmgr.io/scaling of queue team-a": {
-			Kind: scaling.MaxHourlyCost, Queue: "team-a", Source: scaling.InAnnotation,
+			Kind: limits.MaxHourlyCost, Queue: "team-a", Source: limits.InAnnotation,
 		},
 	} {
 		checkWording(t, Setting(&limit), want)

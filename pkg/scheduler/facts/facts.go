@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -74,7 +75,7 @@ func (r *Result) AwaitsAutoscaler() bool { return r.Holds && r.Autoscaler != nil
 
 // OverBudget is a monthly budget that does not allow some pods to start.
 type OverBudget struct {
-	scaling.Budget
+	limits.Budget
 
 	// Cost is what the pods would cost in their declared runtime. It is 0 if they wait because the budget is spent.
 	Cost snapshot.Dollars

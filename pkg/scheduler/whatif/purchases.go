@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler"
 )
 
@@ -18,14 +18,14 @@ const maxGangs = 200
 
 // ScalingRaises returns the limits on purchases that are too low for the nodes that some gangs of one queue need. Among
 // the node groups of the queue, it chooses the one that needs the fewest changes, and then the cheapest.
-func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []scaling.Raise {
+func ScalingRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) []limits.Raise {
 	path := s.Path(gangs[0].Queue)
-	if len(path) == 0 { // No nodes are bought for a queue that does not exist, whatever the limits are.
+	if len(path) == 0 { // No nodes are bought for a queue that does not exist, whatever the account are.
 		return nil
 	}
-	limits := scaling.NewLimits(s, nil, s.Path, &scaling.Occupancy{})
+	account := limits.NewAccount(s, nil, s.Path, &limits.Occupancy{})
 	purchaseOf := func(g *snapshot.NodeGroup, nodes int) purchase {
-		return purchase{g, limits.Raises(path, g, nodes), g.Price * snapshot.Dollars(nodes)}
+		return purchase{g, account.Raises(path, g, nodes), g.Price * snapshot.Dollars(nodes)}
 	}
 
 	// A decision for each node group would make a page slow. No group can do better than if its GPUs were packed
@@ -64,7 +64,7 @@ func candidateGroups(s *snapshot.Snapshot, gangs []*snapshot.Gang) []*snapshot.N
 	var withGPUs, withoutGPUs []*snapshot.NodeGroup
 	for _, g := range s.NodeGroups {
 		switch {
-		case g.Template == nil || !scaling.MayBuyFrom(s, gangs[0].Queue, g.Name):
+		case g.Template == nil || !limits.MayBuyFrom(s, gangs[0].Queue, g.Name):
 		case hasGPUs(g):
 			withGPUs = append(withGPUs, g)
 		default:
@@ -81,7 +81,7 @@ func candidateGroups(s *snapshot.Snapshot, gangs []*snapshot.Gang) []*snapshot.N
 // purchase is some nodes of a group, with the limits that they exceed.
 type purchase struct {
 	group  *snapshot.NodeGroup
-	raises []scaling.Raise
+	raises []limits.Raise
 	cost   snapshot.Dollars
 }
 
@@ -126,7 +126,7 @@ func NodesFor(s *snapshot.Snapshot, gangs []*snapshot.Gang, group *snapshot.Node
 func LacksNodes(s *snapshot.Snapshot, gangs []*snapshot.Gang) bool {
 	gangs = gangs[:min(len(gangs), maxGangs)]
 	mayBuy := func(group *snapshot.NodeGroup) bool {
-		return slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return scaling.MayBuyFrom(s, g.Queue, group.Name) })
+		return slices.ContainsFunc(gangs, func(g *snapshot.Gang) bool { return limits.MayBuyFrom(s, g.Queue, group.Name) })
 	}
 	p := scheduler.New(byNode{}).Decide(withoutLimits(s, gangs, mayBuy))
 	return slices.ContainsFunc(p.Statuses, hasNoPlace)

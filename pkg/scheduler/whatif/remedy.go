@@ -6,7 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Remedy has all settings that must be raised for some gangs to start. `capmgr status`, `capmgr explain` and the web page show it, and
@@ -15,7 +15,7 @@ type Remedy struct {
 	// Queues has limits and quotas of Queues.
 	Queues []QueueRaise
 	// Scaling has scaling limits, followed by monthly budgets. It covers only the gangs in the queue of the first one.
-	Scaling []scaling.Raise
+	Scaling []limits.Raise
 
 	// MayNeedMore is true if the values in Scaling depend on rules that were not checked. See HasUncheckedRules.
 	MayNeedMore bool
@@ -32,7 +32,7 @@ func RemedyFor(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) Reme
 	}
 	if slices.ContainsFunc(p.Statuses, isBesideEmptyNodes) {
 		s = withoutEmptyNodes(s)
-		if len(slices.Collect(scaling.AllLimitsOf(s, s.Path(first.Queue)))) > 0 {
+		if len(slices.Collect(limits.SettingsOf(s, s.Path(first.Queue)))) > 0 {
 			closeBilledNodes(s)
 		}
 	}

@@ -1,4 +1,4 @@
-package scaling_test
+package workers_test
 
 import (
 	"cmp"
@@ -11,8 +11,10 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
+
+var now = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
 
 // drawRayCluster draws a gang in any state in which KubeRay, its head and other clients may leave it.
 func drawRayCluster(t *rapid.T) rayCluster {
@@ -60,8 +62,8 @@ func drawRayCluster(t *rapid.T) rayCluster {
 	return c
 }
 
-func drawGrant(t *rapid.T, c rayCluster) scaling.Grant {
-	g := scaling.Grant{Gang: c.ID, Group: "w", Replicas: rapid.IntRange(-1, 9).Draw(t, "granted")}
+func drawGrant(t *rapid.T, c rayCluster) workers.Grant {
+	g := workers.Grant{Gang: c.ID, Group: "w", Replicas: rapid.IntRange(-1, 9).Draw(t, "granted")}
 	for _, p := range c.Members {
 		if p.Group == "w" && rapid.IntRange(0, 9).Draw(t, "evicted") == 0 {
 			g.Evicted = append(g.Evicted, p.UID)
@@ -94,8 +96,8 @@ func TestWorkerStepLimits(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := drawRayCluster(t)
 		grant := drawGrant(t, c)
-		steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
-			[]scaling.Grant{grant})
+		steps, next := workers.Steps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
+			[]workers.Grant{grant})
 		switch {
 		case len(steps) > 1:
 			t.Fatalf("%d steps for one group", len(steps))
@@ -119,7 +121,7 @@ func TestWorkerStepLimits(t *testing.T) {
 	})
 }
 
-func checkReplicas(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant scaling.Grant) {
+func checkReplicas(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant workers.Grant) {
 	most := c.workers.DesiredReplicas
 	if c.Ray.Opportunistic {
 		most = c.workers.UserMaxReplicas // or fewer, by the demand of the program
@@ -138,7 +140,7 @@ func checkReplicas(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant sca
 
 // checkRemovedWorkers requires whole replicas, and no busy one while an idle or pending one stays, unless it is evicted
 // or draining.
-func checkRemovedWorkers(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant scaling.Grant) {
+func checkRemovedWorkers(t *rapid.T, c rayCluster, r plan.ResizeWorkerGroup, grant workers.Grant) {
 	removed := func(p *snapshot.Pod) bool {
 		return slices.ContainsFunc(r.RemovedWorkers, func(w plan.RemovedWorker) bool { return w.UID == p.UID })
 	}
@@ -188,8 +190,8 @@ func TestWorkerStepsConverge(t *testing.T) {
 		grant, at := drawGrant(t, c), now
 		grant.Evicted = nil
 		for round := range 12 {
-			steps, next := scaling.WorkerSteps(&snapshot.Snapshot{Now: at, Gangs: []*snapshot.Gang{c.Gang}},
-				[]scaling.Grant{grant})
+			steps, next := workers.Steps(&snapshot.Snapshot{Now: at, Gangs: []*snapshot.Gang{c.Gang}},
+				[]workers.Grant{grant})
 			switch {
 			case len(steps) > 0:
 				at = at.Add(time.Second)

@@ -1,4 +1,4 @@
-package scaling_test
+package workers_test
 
 import (
 	"testing"
@@ -8,7 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
 
 func TestClustersToSuspend(t *testing.T) {
@@ -52,7 +52,7 @@ func TestClustersToSuspend(t *testing.T) {
 			c.Ray.Suspendable, c.Ray.IdleTimeout = c.Ray.Cluster, 4*time.Minute
 			test.change(c)
 			s := &snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}}
-			steps, next := scaling.ClustersToSuspend(s, s.Gangs)
+			steps, next := workers.ClustersToSuspend(s, s.Gangs)
 			var wantSteps []plan.Step
 			if test.suspends {
 				wantSteps = append(wantSteps, plan.Suspend{Gang: c.Ref(), Object: c.Ray.Cluster, Mode: snapshot.SuspendedIdle})

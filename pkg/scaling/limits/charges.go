@@ -1,16 +1,17 @@
-package scaling
+package limits
 
 import (
 	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 )
 
 // A pod that comes or goes changes what all pods on its node pay. The limits therefore follow the placements and evictions of a decision,
 // and divide each node again that these touch. They do so only when a limit is read, so queues without limits cost no time.
 
-// changes is the part of Limits that follows a decision.
+// changes is the part of Account that follows a decision.
 type changes struct {
 	followed []move
 	// locations has the node of each pod that the decision has moved. It is nil for a pod that has none.
@@ -33,8 +34,11 @@ type touchedNode struct {
 	staying []occupant
 }
 
+// Follow makes the account count the placements and evictions in a model.
+func (l *Account) Follow(nodes *placement.Model) { l.nodes = nodes }
+
 // follow brings the usage of the queues up to date with the model, including its rollbacks.
-func (l *Limits) follow() {
+func (l *Account) follow() {
 	if l.nodes == nil {
 		return
 	}
@@ -53,7 +57,7 @@ func (l *Limits) follow() {
 	}
 }
 
-func (l *Limits) move(p *snapshot.Pod, from, to *snapshot.Node) {
+func (l *Account) move(p *snapshot.Pod, from, to *snapshot.Node) {
 	l.locations[p] = to
 	if gangOf(l.snapshot, p) == nil || p.GoesSoon() { // The pods of a CapacityBuffer have no gang, and leave their nodes empty.
 		return
@@ -67,7 +71,7 @@ func (l *Limits) move(p *snapshot.Pod, from, to *snapshot.Node) {
 }
 
 // touch returns the record of a node, or nil if the node is nil or in no node group.
-func (l *Limits) touch(n *snapshot.Node) *touchedNode {
+func (l *Account) touch(n *snapshot.Node) *touchedNode {
 	t := l.touched[n]
 	if t == nil && n != nil && l.snapshot.NodeGroup(n.Group) != nil {
 		before := l.occupantsOf(n)
@@ -90,14 +94,14 @@ func (t *touchedNode) podsWith(p *snapshot.Pod) []*snapshot.Pod {
 
 func (t *touchedNode) isNew(p *snapshot.Pod) bool { return p.Node != t.before.node.Name }
 
-func (l *Limits) setPods(t *touchedNode, pods []*snapshot.Pod) {
+func (l *Account) setPods(t *touchedNode, pods []*snapshot.Pod) {
 	l.countTouched(t, -1)
 	t.pods, t.staying = pods, l.divide(t.before.node, pods)
 	l.countTouched(t, 1)
 }
 
 // countTouched adds a multiple of a node to the usage. For a purchase, a queue pays no less than before until the changes have happened.
-func (l *Limits) countTouched(t *touchedNode, factor int) {
+func (l *Account) countTouched(t *touchedNode, factor int) {
 	n := t.before.node
 	l.charge(n, t.before.gangs, func(u *usage, a amount) { u.count(n.Group, a, factor) })
 	if slices.ContainsFunc(t.pods, t.isNew) {
@@ -119,7 +123,7 @@ func (l *Limits) countTouched(t *touchedNode, factor int) {
 
 // charge passes what each gang on a node pays to its queue and the ancestors. The node counts as one whole node for each of these queues.
 // It skips the queues that are buying the node, because they pay for all of it.
-func (l *Limits) charge(n *snapshot.Node, gangs []occupant, count func(*usage, amount)) {
+func (l *Account) charge(n *snapshot.Node, gangs []occupant, count func(*usage, amount)) {
 	counted := make([]*usage, 0, 8)
 	_, buyers := l.buyerOf(n)
 	for _, o := range gangs {
@@ -137,7 +141,7 @@ func (l *Limits) charge(n *snapshot.Node, gangs []occupant, count func(*usage, a
 }
 
 // chargeOf returns what charge passes to one queue.
-func (l *Limits) chargeOf(queue string, n *snapshot.Node, gangs []occupant) (sum amount) {
+func (l *Account) chargeOf(queue string, n *snapshot.Node, gangs []occupant) (sum amount) {
 	l.charge(n, gangs, func(u *usage, a amount) {
 		if u.queue == queue {
 			sum = sum.plus(a, 1)
@@ -147,13 +151,13 @@ func (l *Limits) chargeOf(queue string, n *snapshot.Node, gangs []occupant) (sum
 }
 
 // buyerOf returns the gang for which a node is being bought, and the queues that pay for that. Both may be empty.
-func (l *Limits) buyerOf(n *snapshot.Node) (id snapshot.GangID, queues []string) {
-	if p := l.purchases[n]; p != nil {
-		return p.gang.ID, p.queues
+func (l *Account) buyerOf(n *snapshot.Node) (id snapshot.GangID, queues []string) {
+	if b, isBought := l.purchases[n]; isBought {
+		return b.gang, b.queues
 	}
 	request := l.requests[n.InstanceID]
 	if n.InstanceID == "" {
-		name, _, _ := strings.Cut(n.Name, "/") // See requestedNodeName.
+		name, _, _ := strings.Cut(n.Name, "/") // A node without an instance is named after its request.
 		request = l.requests[name]
 	}
 	if request == nil {

@@ -1,4 +1,4 @@
-package scaling
+package workers
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/message"

@@ -1,4 +1,4 @@
-package scaling_test
+package workers_test
 
 import (
 	"fmt"
@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
 
 // rayCluster is a gang with a head and one worker group.
@@ -86,8 +86,8 @@ func (c rayCluster) with(change func(rayCluster)) rayCluster {
 
 // workerSteps returns the steps for a granted number of replicas.
 func (c rayCluster) workerSteps(replicas int, evicted ...string) ([]plan.Step, time.Time) {
-	return scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
-		[]scaling.Grant{
+	return workers.Steps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
+		[]workers.Grant{
 			{Gang: "g", Group: "w", Replicas: replicas, Evicted: evicted, Reason: message.Plain("test")},
 		})
 }
@@ -363,8 +363,8 @@ func TestIdleWorkers(t *testing.T) {
 // bound now does not count as pending.
 func TestUrgentEviction(t *testing.T) {
 	c := newRayCluster(3, 1, 8).pods("a", "b", "c pending")
-	steps, _ := scaling.WorkerSteps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
-		[]scaling.Grant{{Gang: "g", Group: "w", Replicas: 2, Evicted: []string{"uid-a"}, Bound: []string{"uid-c"}, Urgent: true}})
+	steps, _ := workers.Steps(&snapshot.Snapshot{Now: now, Gangs: []*snapshot.Gang{c.Gang}},
+		[]workers.Grant{{Gang: "g", Group: "w", Replicas: 2, Evicted: []string{"uid-a"}, Bound: []string{"uid-c"}, Urgent: true}})
 	if diff := cmp.Diff("3>2 -a(preempt)", summary(steps)); diff != "" {
 		t.Fatalf("-want +got:\n%s", diff)
 	}
@@ -501,7 +501,7 @@ func TestWantedReplicas(t *testing.T) {
 			c := newRayCluster(2, 1, 8).pods("a idle")
 			c.workers.DesiredReplicas = 4
 			test.change(c)
-			if got := scaling.WantedReplicas(c.Gang, &c.Groups[1], now); got != test.want {
+			if got := workers.WantedReplicas(c.Gang, &c.Groups[1], now); got != test.want {
 				t.Errorf("got %d, want %d", got, test.want)
 			}
 		})
@@ -510,16 +510,16 @@ func TestWantedReplicas(t *testing.T) {
 
 func TestOrderOfGrants(t *testing.T) {
 	s := &snapshot.Snapshot{Now: now}
-	var grants []scaling.Grant
+	var grants []workers.Grant
 	for _, id := range []string{"a", "b", "c"} {
 		c := newRayCluster(2, 1, 4).pods("x", "y")
 		c.ID, c.Name, c.Ray.Cluster.Name = snapshot.GangID(id), id, id
 		s.Gangs = append(s.Gangs, c.Gang)
-		grants = append(grants, scaling.Grant{Gang: c.ID, Group: "w", Replicas: 1})
+		grants = append(grants, workers.Grant{Gang: c.ID, Group: "w", Replicas: 1})
 	}
-	want, _ := scaling.WorkerSteps(s, grants)
+	want, _ := workers.Steps(s, grants)
 	slices.Reverse(grants)
-	got, _ := scaling.WorkerSteps(s, grants)
+	got, _ := workers.Steps(s, grants)
 	if diff := cmp.Diff(want, got); diff != "" || len(want) != 3 {
 		t.Errorf("got other steps for the reverse order of %d grants (-want +got):\n%s", len(want), diff)
 	}
@@ -529,7 +529,7 @@ func TestOrderOfGrants(t *testing.T) {
 func TestIdleClusterWithoutWorkers(t *testing.T) {
 	c := newRayCluster(2, 0, 8).withBusyHead()
 	c.workers.Replicas, c.Ray.IdleTimeout = 0, time.Minute
-	if got := scaling.WantedReplicas(c.Gang, &c.Groups[1], now); got != 0 {
+	if got := workers.WantedReplicas(c.Gang, &c.Groups[1], now); got != 0 {
 		t.Errorf("got %d wanted replicas, want 0", got)
 	}
 }

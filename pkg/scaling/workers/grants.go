@@ -1,4 +1,4 @@
-package scaling
+package workers
 
 import (
 	"time"
@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Grant says how many replicas one worker group may have now. A group without a grant stays as it is.
@@ -26,8 +27,6 @@ type Grant struct {
 }
 
 const (
-	// PodCreationTimeout is how long capacity is held for pods that KubeRay has been told to create.
-	PodCreationTimeout = time.Minute
 	// stabilization is the minimum time between scaling a group up and scaling it down, as in the Horizontal Pod Autoscaler. It does not
 	// delay the removal of workers whose capacity other gangs are entitled to.
 	stabilization = 30 * time.Second
@@ -37,7 +36,7 @@ const (
 	headTimeout = 5 * time.Minute
 )
 
-// WorkerSteps turns grants into steps that change worker groups, with at most one step for each group. It also returns the next time at
+// Steps turns grants into steps that change worker groups, with at most one step for each group. It also returns the next time at
 // which the result may change by itself, or zero if there is no such time.
 //
 // If capmgr owns the replicas, it sets them to the grant, but not below the group's minimum or above the wanted number. It removes whole
@@ -45,7 +44,7 @@ const (
 // replicas, capmgr sets maxReplicas to the grant instead.
 //
 // A group is not changed while pods that were named for deletion still exist, or while another client writes the same fields.
-func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next time.Time) {
+func Steps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next time.Time) {
 	type workerGroup struct {
 		gang snapshot.GangID
 		name string
@@ -60,11 +59,11 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 			continue
 		}
 		if s.Now.Before(g.Ray.FieldConflictUntil) {
-			next = earliest(next, g.Ray.FieldConflictUntil)
+			next = times.Earliest(next, g.Ray.FieldConflictUntil)
 			continue
 		}
 		if g.Ray.Opportunistic && awaitsHead(g, s.Now) && !g.Ray.Status.UnreachableSince.IsZero() {
-			next = earliest(next, g.Ray.Status.UnreachableSince.Add(headTimeout))
+			next = times.Earliest(next, g.Ray.Status.UnreachableSince.Add(headTimeout))
 		}
 		for k := range g.Groups {
 			grp := &g.Groups[k]
@@ -83,7 +82,7 @@ func WorkerSteps(s *snapshot.Snapshot, grants []Grant) (steps []plan.Step, next 
 			if step != nil {
 				steps = append(steps, step)
 			}
-			next = earliest(next, due)
+			next = times.Earliest(next, due)
 		}
 	}
 	return steps, next
@@ -116,7 +115,7 @@ func demandedReplicas(g *snapshot.Gang, grp *snapshot.Subgroup, now time.Time) i
 
 // IsStalled reports whether a worker group is missing pods that are not expected to appear soon.
 func IsStalled(w *snapshot.WorkerGroup, now time.Time) bool {
-	return w.Missing > 0 && (w.Withheld || !now.Before(w.MissingSince.Add(PodCreationTimeout)))
+	return w.Missing > 0 && (w.Withheld || !now.Before(w.MissingSince.Add(snapshot.PodCreationTimeout)))
 }
 
 // awaitsHead reports whether a gang's head is still worth waiting for. Either it has not answered yet, or it has been unreachable for only

@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"cmp"
@@ -14,24 +14,24 @@ import (
 
 // takesOwnPlace reports whether a pod is moved, or preempts work of its own queue, without raising what counts against an exceeded limit.
 func (s *Starts) takesOwnPlace(a placement.Arrival) bool {
-	queue, from := s.queueOf(a), s.Snapshot.Node(a.Pod.Node)
-	mayMove := from != nil && (from.Group == a.Node.Group || s.mayUse(queue, a.Node.Group)) && !s.isSuperseded(gangOf(s.Snapshot, a.Pod))
+	queue, from := s.queueOf(a), s.snapshot.Node(a.Pod.Node)
+	mayMove := from != nil && (from.Group == a.Node.Group || s.mayUse(queue, a.Node.Group)) && !s.isSuperseded(gangOf(s.snapshot, a.Pod))
 	if !mayMove && !s.evictsOwnWork(a, func(g *snapshot.Gang) bool { return g.End == nil && !s.isSuperseded(g) }) {
 		return false
 	}
-	grows := func(kind LimitKind, queue string) bool {
-		return kind.measure(s.Limits.used(queue).growth.seenFrom(a.Node.Group).plus(s.increase(a, queue, false), 1)) > kind.roundingError()
+	grows := func(kind Kind, queue string) bool {
+		return kind.measure(s.used(queue).growth.seenFrom(a.Node.Group).plus(s.increase(a, queue, false), 1)) > kind.roundingError()
 	}
 	if !s.mayUse(queue, a.Node.Group) && grows(MaxHourlyCost, queue) {
 		return false
 	}
-	return !slices.ContainsFunc(s.exceeded(a, false), func(e ExceededLimit) bool { return grows(e.Kind, e.Queue) })
+	return !slices.ContainsFunc(s.exceeded(a, false), func(e Exceeded) bool { return grows(e.Kind, e.Queue) })
 }
 
 // isSuperseded reports whether a rollout has already given the place of a running gang to its successor.
 func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
 	return g.IsReplica() && slices.ContainsFunc(s.standing.Relatives(&gang.Info{Gang: g}), func(other *gang.Info) bool {
-		hasPlace := len(other.Running) > 0 || len(s.Nodes.PlacedSince(0, other.ID)) > 0
+		hasPlace := len(other.Running) > 0 || len(s.nodes.PlacedSince(0, other.ID)) > 0
 		return hasPlace && s.predecessorOf(other).gangs[g.ID]
 	})
 }
@@ -39,7 +39,7 @@ func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
 // evictsOwnWork reports whether the decision evicts one of some gangs of the same queue from a node for an arrival there.
 func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang) bool) bool {
 	return slices.ContainsFunc(a.Node.Pods, func(p *snapshot.Pod) bool {
-		g := s.Snapshot.Gang(p.Gang)
+		g := s.snapshot.Gang(p.Gang)
 		return g != nil && g.Queue == s.queueOf(a) && counts(g) && s.standing.IsEvictedFor(p, a.Pod.Gang)
 	})
 }
@@ -71,7 +71,7 @@ func (s *Starts) predecessorOf(g *gang.Info) *predecessor {
 	}
 	for _, other := range old {
 		for _, pod := range other.Members {
-			if t := s.Limits.touch(s.Snapshot.Node(pod.Node)); t != nil {
+			if t := s.touch(s.snapshot.Node(pod.Node)); t != nil {
 				p.add(other, t)
 			}
 		}
@@ -96,17 +96,17 @@ func (p *predecessor) add(g *gang.Info, t *touchedNode) {
 
 // succeedsOn reports whether an arrival on an existing or booting node is a replacement or part of a rollout, at no higher cost.
 func (s *Starts) succeedsOn(a placement.Arrival) bool {
-	if slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), func(e ExceededLimit) bool { return e.Kind == NotConfigured }) {
+	if slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), func(e Exceeded) bool { return e.Kind == NotConfigured }) {
 		return false
 	}
 	more := s.increase(a, a.Gang.Queue, false).cost
-	return s.succeeds(a.Gang, a.Pod, s.Snapshot.NodeGroup(a.Node.Group), more) && !s.splitsRollout(a)
+	return s.Succeeds(a.Gang, a.Pod, s.snapshot.NodeGroup(a.Node.Group), more) && !s.splitsRollout(a)
 }
 
 // splitsRollout reports whether a new replica would keep a node of the old ones running, although it fits beside other new replicas at no
 // cost. The service would then pay for both nodes for good.
 func (s *Starts) splitsRollout(a placement.Arrival) bool {
-	p, here := s.predecessorOf(a.Gang), s.Limits.touch(a.Node.Node)
+	p, here := s.predecessorOf(a.Gang), s.touch(a.Node.Node)
 	stays := func(o occupant) bool { return !p.gangs[o.gang.ID] && o.gang.ID != a.Gang.ID }
 	if p.replaced == nil || !a.Gang.IsSinglePod() || slices.ContainsFunc(here.staying, stays) {
 		return false
@@ -115,11 +115,11 @@ func (s *Starts) splitsRollout(a placement.Arrival) bool {
 		if other == a.Gang || other.Revision() != a.Gang.Revision() || len(other.Members) == 0 || other.Members[0].Terminating {
 			return false
 		}
-		n := cmp.Or(s.Nodes.NodeOf(other.Members[0]), s.Nodes.ByName[other.Members[0].Node])
-		if n == nil || n == a.Node || s.Limits.touch(n.Node) == nil || n.Reservation != nil || !a.Pod.RequestOn(n.Node).FitsIn(n.FreeSoon()) {
+		n := cmp.Or(s.nodes.NodeOf(other.Members[0]), s.nodes.ByName[other.Members[0].Node])
+		if n == nil || n == a.Node || s.touch(n.Node) == nil || n.Reservation != nil || !a.Pod.RequestOn(n.Node).FitsIn(n.FreeSoon()) {
 			return false
 		}
-		fits, _ := s.Nodes.FitsSoon(a.Pod, n, placement.Search{}) // After an error, the replica may use either node.
+		fits, _ := s.nodes.FitsSoon(a.Pod, n, placement.Search{}) // After an error, the replica may use either node.
 		more := s.increase(placement.Arrival{Pod: a.Pod, Node: n, Gang: a.Gang}, a.Gang.Queue, false)
 		return fits && int64(more.cost) <= MaxHourlyCost.roundingError()
 	})
@@ -145,8 +145,8 @@ func (s *Starts) savedOnOneNode(g *gang.Info, pod *snapshot.Pod, in *snapshot.No
 	return most
 }
 
-// succeeds reports whether a pod may raise the cost of its queue beyond the limits, because as much has been or will be saved.
-func (s *Starts) succeeds(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup, more snapshot.Dollars) bool {
+// Succeeds reports whether a pod may raise the cost of its queue beyond the limits, because as much has been or will be saved.
+func (s *Starts) Succeeds(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup, more snapshot.Dollars) bool {
 	more -= snapshot.Dollars(MaxHourlyCost.roundingError())
 	// The GPUs of a running gang would be paid for nothing without its head or its submitter.
 	isNeededByGPUs := pod.Request.MilliGPU == 0 && g.Allocated.MilliGPU > 0 && s.standing.ContinuesWork(g, pod)
@@ -165,7 +165,7 @@ func (s *Starts) fillsVacancy(g *gang.Info, pod *snapshot.Pod, in *snapshot.Node
 	}
 	open := int64(v.Pods)
 	for _, other := range s.standing.Relatives(g) {
-		for _, c := range s.Nodes.PlacedSince(0, other.ID) {
+		for _, c := range s.nodes.PlacedSince(0, other.ID) {
 			if c.Pod != pod && (c.Pod.Request.MilliGPU > 0) == (pod.Request.MilliGPU > 0) {
 				open--
 			}
@@ -186,35 +186,10 @@ func (s *Starts) supersedes(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGr
 		return false
 	}
 	size := g.Allocated.Add(pod.Request)
-	for _, c := range s.Nodes.PlacedSince(0, g.ID) {
+	for _, c := range s.nodes.PlacedSince(0, g.ID) {
 		if c.Pod != pod {
 			size = size.Add(c.Pod.Request)
 		}
 	}
 	return size.MilliGPU <= p.replaced.MilliGPU && (p.replaced.MilliGPU > 0 || g.IsSinglePod() || size.FitsIn(*p.replaced))
-}
-
-// isExempt reports whether a pod may get a new node beyond the limits of its queue.
-func (b *buyer) isExempt(pod *snapshot.Pod, g *snapshot.NodeGroup) bool {
-	isForWork := b.replaces != nil || b.Snapshot.Gang(b.gang.ID) != nil
-	return b.starts != nil && isForWork && b.starts.succeeds(b.gang, pod, g, g.Price)
-}
-
-// takeFor counts a new node for a pod against the limits, or returns the limit that forbids it.
-func (b *buyer) takeFor(pod *snapshot.Pod, g *snapshot.NodeGroup) *ExceededLimit {
-	l := b.Limits
-	limit := l.Take(b.queues, g, 1)
-	isFirm := func(e ExceededLimit) bool {
-		return e.Queue == "" || !e.Kind.countsExistingNodes() || e.IsExceededAlone()
-	}
-	if limit == nil || isFirm(*limit) || !b.isExempt(pod, g) {
-		return limit
-	}
-	all := l.allExceeded(b.queues, g, 1)
-	if k := slices.IndexFunc(all, isFirm); k >= 0 {
-		l.RetryAt = earliest(l.RetryAt, l.withEnd(&all[k]).Until)
-		return &all[k]
-	}
-	b.charge([]Order{{Offer: Offer{Group: g}, Count: 1}})
-	return nil
 }

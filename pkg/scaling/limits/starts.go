@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"slices"
@@ -29,7 +29,8 @@ type Standing interface {
 
 // Starts applies the scaling limits to the placements of one decision. It implements placement.StartPolicy. A nil value allows everything.
 type Starts struct {
-	*Market
+	*Account
+	onSale   func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup
 	standing Standing
 
 	// PassesOver keeps pods off the vacant nodes that it selects, unless it is nil.
@@ -43,13 +44,9 @@ type Starts struct {
 	cordoned []*snapshot.Node
 }
 
-// LimitStarts applies the scaling limits to all further placements, unless the configuration turns that off.
-func (m *Market) LimitStarts(standing Standing) *Starts {
-	if !m.Snapshot.Limits.IgnoresEmptyNodes {
-		m.starts = &Starts{Market: m, standing: standing, granted: map[*snapshot.Pod]bool{}, predecessors: map[*gang.Info]*predecessor{}}
-		m.Nodes.Starts = m.starts
-	}
-	return m.starts
+// NewStarts returns the Starts of a decision. onSale returns the node groups from which a queue could get a node for a pod now.
+func NewStarts(l *Account, standing Standing, onSale func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup) *Starts {
+	return &Starts{Account: l, standing: standing, onSale: onSale, granted: map[*snapshot.Pod]bool{}, predecessors: map[*gang.Info]*predecessor{}}
 }
 
 // Allows implements placement.StartPolicy.
@@ -69,10 +66,10 @@ func (s *Starts) Allows(a placement.Arrival) bool {
 
 // IsLimited implements placement.StartPolicy.
 func (s *Starts) IsLimited(a placement.Arrival) bool {
-	if !s.Limits.restrict(s.queueOf(a), a.Node.Group) || gangOf(s.Snapshot, a.Pod) == nil || s.isPaidAnyway(a.Node) {
+	if !s.restrict(s.queueOf(a), a.Node.Group) || gangOf(s.snapshot, a.Pod) == nil || s.IsPaidAnyway(a.Node) {
 		return false
 	}
-	buyer, _ := s.Limits.buyerOf(a.Node.Node)
+	buyer, _ := s.buyerOf(a.Node.Node)
 	return buyer != a.Pod.Gang // The purchase has counted the whole node.
 }
 
@@ -80,21 +77,21 @@ func (s *Starts) queueOf(a placement.Arrival) string {
 	if a.Gang != nil {
 		return a.Gang.Queue
 	}
-	if g := gangOf(s.Snapshot, a.Pod); g != nil {
+	if g := gangOf(s.snapshot, a.Pod); g != nil {
 		return g.Queue
 	}
 	return ""
 }
 
 // restrict reports whether any setting of a queue may keep its pods off the existing nodes of a group.
-func (l *Limits) restrict(queue, group string) bool {
-	settings := l.limitsAlong(l.pathOf(queue))
+func (l *Account) restrict(queue, group string) bool {
+	settings := l.SettingsAlong(l.pathOf(queue))
 	for k := range settings {
 		if settings[k].Invalid != "" || settings[k].Excludes(group) {
 			return true
 		}
-		for kind := range NumLimitKinds {
-			if _, isSet := kind.OfQueue(&settings[k].PurchaseLimits, group); isSet && kind.countsExistingNodes() {
+		for kind := range NumKinds {
+			if _, isSet := kind.OfQueue(&settings[k].PurchaseLimits, group); isSet && kind.CountsExistingNodes() {
 				return true
 			}
 		}
@@ -103,41 +100,41 @@ func (l *Limits) restrict(queue, group string) bool {
 }
 
 func (s *Starts) mayUse(queue, group string) bool {
-	return !slices.ContainsFunc(s.Limits.limitsAlong(s.Limits.pathOf(queue)), func(l QueueLimits) bool { return l.Excludes(group) })
+	return !slices.ContainsFunc(s.SettingsAlong(s.pathOf(queue)), func(l Settings) bool { return l.Excludes(group) })
 }
 
-// isPaidAnyway reports whether a node costs the same with and without new work. That is not true for the nodes of a CapacityBuffer or of
+// IsPaidAnyway reports whether a node costs the same with and without new work. That is not true for the nodes of a CapacityBuffer or of
 // minGPUs, because they are replaced as soon as somebody uses them.
-func (m *Market) isPaidAnyway(n *placement.Node) bool {
-	g := m.Snapshot.NodeGroup(n.Group)
-	if g == nil || g.OnlyReserved() || g.IsReserved(n.InstanceID) || m.Limits.tariff.StaysAnyway(g, n.Node) {
+func (l *Account) IsPaidAnyway(n *placement.Node) bool {
+	g := l.snapshot.NodeGroup(n.Group)
+	if g == nil || g.OnlyReserved() || g.IsReserved(n.InstanceID) || l.tariff.StaysAnyway(g, n.Node) {
 		return true
 	}
 	blocksRemoval := func(p *snapshot.Pod) bool { return p.BelongsToNode && p.BlocksNodeRemoval != "" }
-	return (g.Min > 0 && m.Limits.Nodes(g.Name) <= g.Min) || slices.ContainsFunc(n.Pods, blocksRemoval)
+	return (g.Min > 0 && l.Nodes(g.Name) <= g.Min) || slices.ContainsFunc(n.Pods, blocksRemoval)
 }
 
 // exceeded returns the limits that a queue would exceed after an arrival. If isAlone is true, the whole node counts, as in a purchase.
-func (s *Starts) exceeded(a placement.Arrival, isAlone bool) []ExceededLimit {
-	l, g := s.Limits, s.Snapshot.NodeGroup(a.Node.Group)
-	usedBeside := func(kind LimitKind, queue, group string) int64 { // The check adds one node to this.
+func (s *Starts) exceeded(a placement.Arrival, isAlone bool) []Exceeded {
+	l, g := s.Account, s.snapshot.NodeGroup(a.Node.Group)
+	usedBeside := func(kind Kind, queue, group string) int64 { // The check adds one node to this.
 		after := l.used(queue).staying.seenFrom(group).plus(s.increase(a, queue, isAlone), 1)
 		return kind.measure(after.plus(amountOfNodes(g, 1), -1))
 	}
-	return slices.DeleteFunc(l.exceededOfQueues(l.pathOf(s.queueOf(a)), g, 1, usedBeside), func(e ExceededLimit) bool {
+	return slices.DeleteFunc(l.exceededOfQueues(l.pathOf(s.queueOf(a)), g, 1, usedBeside), func(e Exceeded) bool {
 		if e.Kind == NotConfigured {
 			return !isAlone || s.getsEmptyNode(a)
 		}
-		return !e.Kind.countsExistingNodes()
+		return !e.Kind.CountsExistingNodes()
 	})
 }
 
 // increase returns how much more a queue pays for a node after an arrival.
 func (s *Starts) increase(a placement.Arrival, queue string, isAlone bool) amount {
-	l, n := s.Limits, a.Node.Node
+	l, n := s.Account, a.Node.Node
 	l.used(queue)
 	t := l.touch(n)
-	after := []occupant{{gang: gangOf(s.Snapshot, a.Pod), pays: l.wholeOf(n, l.tariff.Bill(n))}}
+	after := []occupant{{gang: gangOf(s.snapshot, a.Pod), pays: l.wholeOf(n, l.tariff.Bill(n))}}
 	if !isAlone {
 		after = l.divide(n, t.podsWith(a.Pod))
 	}
@@ -151,21 +148,21 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 		return at.Node.Name == a.Node.Name || (at.Node.Instance != "" && at.Node.Instance == a.Node.InstanceID)
 	}
 	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && slices.ContainsFunc(r.Destinations, isHere) }
-	isFirstUnit := !slices.ContainsFunc(s.Nodes.PlacedSince(0, g.ID), func(c snapshot.PlannedChange) bool {
+	isFirstUnit := !slices.ContainsFunc(s.nodes.PlacedSince(0, g.ID), func(c snapshot.PlannedChange) bool {
 		return c.Node == a.Node.Node && c.Pod != a.Pod && !slices.Contains(a.Together, c.Pod)
 	})
-	if (isOfMinimum(a) || isFirstUnit) && slices.ContainsFunc(s.Snapshot.Relocations, isMovedHere) {
+	if (isOfMinimum(a) || isFirstUnit) && slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) {
 		return true
 	}
-	hasBought := slices.ContainsFunc(s.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.Owner() == g.ID })
+	hasBought := slices.ContainsFunc(s.snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.Owner() == g.ID })
 	hasVictims := !g.VictimsEvictedAt.IsZero()
-	if k := slices.IndexFunc(s.Snapshot.Promises, func(p snapshot.Promise) bool { return p.Gang == g.ID }); k >= 0 {
+	if k := slices.IndexFunc(s.snapshot.Promises, func(p snapshot.Promise) bool { return p.Gang == g.ID }); k >= 0 {
 		isUnderWay := hasVictims || (isOfMinimum(a) && (hasBought || len(g.Running) > 0 || !g.Ray.ResumedAt.IsZero()))
-		return isUnderWay && slices.ContainsFunc(s.Snapshot.Promises[k].Places, isHere)
+		return isUnderWay && slices.ContainsFunc(s.snapshot.Promises[k].Places, isHere)
 	}
 	// A new leader may not know which nodes the gang has counted on.
 	isPartlyBound := len(g.Running) > 0 && !g.WasComplete
-	isNeverAllowed := func(e ExceededLimit) bool { return e.IsExceededAlone() }
+	isNeverAllowed := func(e Exceeded) bool { return e.IsExceededAlone() }
 	return isOfMinimum(a) && (hasBought || hasVictims || isPartlyBound) && s.mayUse(g.Queue, a.Node.Group) &&
 		!slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
 }

@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"iter"
@@ -21,22 +21,22 @@ const (
 	numSources
 )
 
-// QueueLimits is one set of limits on the purchases for a queue and its descendants.
-type QueueLimits struct {
+// Settings is one set of limits on the purchases for a queue and its descendants.
+type Settings struct {
 	snapshot.PurchaseLimits
 
 	Queue  string
 	Source Source
 }
 
-// AllLimitsOf resolves the scaling settings of a queue. It yields every set of limits and node groups that applies, with the place where
+// SettingsOf resolves the scaling settings of a queue. It yields every set of limits and node groups that applies, with the place where
 // it is set, starting with the nearest. If there are none, nothing may be bought. path has the queue and its ancestors, starting with the
 // queue itself.
 //
 // An entry in the configuration replaces the defaults. Each annotation replaces only the defaults that it can express: the monthly budget
 // annotation replaces the default budget, and the scaling annotation replaces the other limits. Setting one never lifts the other.
-func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
-	return func(yield func(QueueLimits) bool) {
+func SettingsOf(s *snapshot.Snapshot, path []string) iter.Seq[Settings] {
+	return func(yield func(Settings) bool) {
 		var isSet [numSources]bool
 		for _, name := range path {
 			var found [numSources]*snapshot.PurchaseLimits
@@ -51,13 +51,13 @@ func AllLimitsOf(s *snapshot.Snapshot, path []string) iter.Seq[QueueLimits] {
 					continue
 				}
 				isSet[source] = true
-				if !yield(QueueLimits{*found[source], name, source}) {
+				if !yield(Settings{*found[source], name, source}) {
 					return
 				}
 			}
 		}
 		if len(path) > 0 && s.DefaultPurchaseLimits != nil && !isSet[InConfiguration] {
-			yield(QueueLimits{remainingDefaults(*s.DefaultPurchaseLimits, isSet), path[0], InDefaults})
+			yield(Settings{remainingDefaults(*s.DefaultPurchaseLimits, isSet), path[0], InDefaults})
 		}
 	}
 }
@@ -74,13 +74,13 @@ func remainingDefaults(defaults snapshot.PurchaseLimits, isSet [numSources]bool)
 }
 
 // Excludes reports whether the limits have a list of node groups that lacks a group.
-func (l *QueueLimits) Excludes(group string) bool {
+func (l *Settings) Excludes(group string) bool {
 	return len(l.NodeGroups) > 0 && !slices.Contains(l.NodeGroups, group)
 }
 
 // ListsExcluding returns the settings whose lists keep a queue from buying the nodes of a group.
-func ListsExcluding(s *snapshot.Snapshot, queue, group string) (lists []QueueLimits) {
-	for limits := range AllLimitsOf(s, s.Path(queue)) {
+func ListsExcluding(s *snapshot.Snapshot, queue, group string) (lists []Settings) {
+	for limits := range SettingsOf(s, s.Path(queue)) {
 		if limits.Excludes(group) {
 			lists = append(lists, limits)
 		}
@@ -108,14 +108,14 @@ func PreemptionDelayOf(s *snapshot.Snapshot, path []string) (delay time.Duration
 	return 0, false
 }
 
-// limitsAlong is like AllLimitsOf, but remembers the result for each queue.
-func (l *Limits) limitsAlong(path []string) []QueueLimits {
+// SettingsAlong is like SettingsOf, but remembers the result for each queue.
+func (l *Account) SettingsAlong(path []string) []Settings {
 	if len(path) == 0 {
 		return nil
 	}
 	u := l.of(path[0])
 	if u.limits == nil {
-		u.limits = slices.AppendSeq([]QueueLimits{}, AllLimitsOf(l.snapshot, path))
+		u.limits = slices.AppendSeq([]Settings{}, SettingsOf(l.snapshot, path))
 	}
 	return u.limits
 }

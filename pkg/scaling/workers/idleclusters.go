@@ -1,4 +1,4 @@
-package scaling
+package workers
 
 import (
 	"slices"
@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // isIdle reports whether a gang's Ray cluster has had no work for its workers for at least its idle timeout. An outage of capmgr postpones
@@ -61,7 +62,7 @@ func SuspendsByTime(g *snapshot.Gang, policy snapshot.IdlePolicy) bool {
 func ClustersToSuspend(s *snapshot.Snapshot, gangs []*snapshot.Gang) (steps []plan.Step, next time.Time) {
 	hasPassed := func(at time.Time) bool {
 		if at.After(s.Now) {
-			next = earliest(next, at)
+			next = times.Earliest(next, at)
 		}
 		return !at.IsZero() && !at.After(s.Now)
 	}
@@ -108,7 +109,7 @@ func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Tim
 	}
 	if policy.Action == snapshot.ReclaimAlways {
 		if reclaimed := policy.SuspendableAt(g.Idleness()); !reclaimed.IsZero() {
-			at = earliest(at, reclaimed.Add(snapshot.ReclaimNotice))
+			at = times.Earliest(at, reclaimed.Add(snapshot.ReclaimNotice))
 		}
 	}
 	return at

@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"slices"
@@ -10,15 +10,15 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 )
 
-// Limits checks the limits of queues, node groups and the cluster, and counts what a decision buys and starts.
-type Limits struct {
+// Account checks the limits of queues, node groups and the cluster, and counts what a decision buys and starts.
+type Account struct {
 	// RetryAt is the earliest time at which a limit that has stopped Take lifts by itself. It is zero if there is no such limit.
 	RetryAt time.Time
+	Budgets *Budgets
 
 	snapshot  *snapshot.Snapshot
 	journal   *journal.Journal
 	occupancy *Occupancy
-	budgets   *Budgets
 	tariff    *billing.Tariff
 	// nodes is the model of the decision. It is nil if only the snapshot counts.
 	nodes *placement.Model
@@ -35,10 +35,10 @@ type Limits struct {
 	// requests has the open requests by their names and their instances. Their queues are charged for the whole nodes.
 	requests map[string]*snapshot.CapacityRequest
 	// purchases has the nodes that this decision has tried to buy.
-	purchases map[*snapshot.Node]*Purchase
+	purchases map[*snapshot.Node]buyer
 	// unused maps the instances without work to the queues that are charged for them.
 	unused map[string][]string
-	// looksAhead is true while a purchase is tried out for a later time. See AddLater.
+	// looksAhead is true while a purchase is tried out for a later time. See LookAhead.
 	looksAhead bool
 	// hasNodes is true once the existing nodes have been added to the queues' usage. See used.
 	hasNodes bool
@@ -57,13 +57,13 @@ type usage struct {
 	busyMilliGPU int64
 	// plannedMilliGPU is the part of the tally's GPUs that this decision buys, or keeps room for.
 	plannedMilliGPU int64
-	// limits is nil until Limits.limitsAlong needs it.
-	limits []QueueLimits
+	// limits is nil until Account.SettingsAlong needs it.
+	limits []Settings
 }
 
-// ExceededLimit is a limit that a purchase would exceed.
-type ExceededLimit struct {
-	Kind LimitKind
+// Exceeded is a limit that a purchase would exceed.
+type Exceeded struct {
+	Kind Kind
 	// Queue is empty for the limits of the cluster and of node groups.
 	Queue  string
 	Source Source
@@ -84,18 +84,18 @@ type ExceededLimit struct {
 	ProviderLimit string
 }
 
-// NewLimits counts what each queue uses of the nodes in node groups, including the nodes of open requests. An unused node is charged to the
+// NewAccount counts what each queue uses of the nodes in node groups, including the nodes of open requests. An unused node is charged to the
 // queue that it was bought for until it is terminated. Otherwise, a user could buy any number of nodes by creating and deleting workloads.
-func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o *Occupancy) *Limits {
-	l := &Limits{
+func NewAccount(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue string) []string, o *Occupancy) *Account {
+	l := &Account{
 		snapshot:  s,
 		journal:   j,
 		pathOf:    pathOf,
 		occupancy: o,
-		budgets:   NewBudgets(s),
+		Budgets:   NewBudgets(s),
 		tariff:    billing.NewTariff(s),
 		changes:   changes{locations: map[*snapshot.Pod]*snapshot.Node{}, touched: map[*snapshot.Node]*touchedNode{}},
-		purchases: map[*snapshot.Node]*Purchase{},
+		purchases: map[*snapshot.Node]buyer{},
 		requests:  map[string]*snapshot.CapacityRequest{},
 		unused:    map[string][]string{},
 		queues:    map[string]*usage{},
@@ -105,7 +105,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 		l.cluster.add(g, memberCount(s, g))
 		listed := g.Cost() // Instances that the cloud does not list yet count with their full price.
 		l.cluster.cost -= listed.Billed - listed.Limited
-		l.cluster.cost -= g.Price*snapshot.Dollars(liveInstances(g)) - listed.Billed // Some may be in cheaper zones.
+		l.cluster.cost -= g.Price*snapshot.Dollars(LiveInstances(g)) - listed.Billed // Some may be in cheaper zones.
 	}
 	l.addRecentPurchases()
 	for _, b := range s.CapacityRequests {
@@ -115,7 +115,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 			if g == nil {
 				continue
 			}
-			l.cluster.cost -= (g.Price - g.PriceIn(part.Zone)) * snapshot.Dollars(unlisted(s, g, b, part))
+			l.cluster.cost -= (g.Price - g.PriceIn(part.Zone)) * snapshot.Dollars(Unlisted(s, g, b, part))
 			ordered := amountOfNodes(g.In(part.Zone), part.Count)
 			ordered.cost -= g.Price * snapshot.Dollars(reservedOf(g, part))
 			for _, u := range l.along(chargedQueue(s, b)) {
@@ -132,7 +132,7 @@ func NewLimits(s *snapshot.Snapshot, j *journal.Journal, pathOf func(queue strin
 }
 
 // used returns the usage of a queue. The existing nodes are only counted when a limit first needs them.
-func (l *Limits) used(queue string) *usage {
+func (l *Account) used(queue string) *usage {
 	if !l.hasNodes {
 		l.hasNodes = true
 		l.addNodes()
@@ -141,7 +141,7 @@ func (l *Limits) used(queue string) *usage {
 	return l.of(queue)
 }
 
-func (l *Limits) addNodes() {
+func (l *Account) addNodes() {
 	idle := map[string]bool{} // Only idle instances are listed, because a map of all would take too long to build.
 	for _, all := range l.allOccupants() {
 		n := all.node
@@ -164,7 +164,7 @@ func (l *Limits) addNodes() {
 }
 
 // addUnused charges each instance that has no work and no open request to the queue that it was bought for.
-func (l *Limits) addUnused(idle map[string]bool) {
+func (l *Account) addUnused(idle map[string]bool) {
 	for _, g := range l.snapshot.NodeGroups {
 		for _, i := range g.Instances {
 			hasWork := i.Node != "" && !idle[i.ID]
@@ -181,7 +181,7 @@ func (l *Limits) addUnused(idle map[string]bool) {
 }
 
 // addRecentPurchases counts the nodes that were bought within the last hour.
-func (l *Limits) addRecentPurchases() {
+func (l *Account) addRecentPurchases() {
 	for _, p := range l.snapshot.RecentPurchases {
 		if l.snapshot.Now.Sub(p.At) >= snapshot.PurchaseWindow {
 			continue
@@ -205,7 +205,7 @@ func chargedQueue(s *snapshot.Snapshot, b *snapshot.CapacityRequest) string {
 }
 
 // along returns the usage of a queue and its ancestors.
-func (l *Limits) along(queue string) []*usage {
+func (l *Account) along(queue string) []*usage {
 	path, known := l.paths[queue]
 	if !known {
 		for _, q := range l.pathOf(queue) {
@@ -216,7 +216,7 @@ func (l *Limits) along(queue string) []*usage {
 	return path
 }
 
-func (l *Limits) of(queue string) *usage {
+func (l *Account) of(queue string) *usage {
 	u := l.queues[queue]
 	if u == nil {
 		u = &usage{queue: queue}
@@ -226,39 +226,22 @@ func (l *Limits) of(queue string) *usage {
 }
 
 // UsedMilliGPUs returns how many thousandths of GPUs a queue and its descendants use or have requested in node groups.
-func (l *Limits) UsedMilliGPUs(queue string) int64 {
+func (l *Account) UsedMilliGPUs(queue string) int64 {
 	return l.used(queue).busyMilliGPU + l.of(queue).plannedMilliGPU
 }
 
+// PlannedMilliGPUs returns the part of UsedMilliGPUs that this decision buys.
+func (l *Account) PlannedMilliGPUs(queue string) int64 { return l.of(queue).plannedMilliGPU }
+
+// HourlyCost returns what counts against the cluster's limit on cost.
+func (l *Account) HourlyCost() snapshot.Dollars { return l.cluster.cost }
+
 // Nodes returns how many nodes a group has, or is about to have.
-func (l *Limits) Nodes(group string) int { return l.cluster.nodesByGroup[group] }
-
-// Take counts some new nodes against the limits of a queue, its ancestors and the cluster. If the nodes would exceed a limit, it counts
-// nothing and returns that limit.
-func (l *Limits) Take(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
-	if e := l.exceeded(queues, g, count); e != nil {
-		l.RetryAt = earliest(l.RetryAt, e.Until)
-		return e
-	}
-	l.add(queues, g, count)
-	l.journal.Record(func() { l.add(queues, g, -count) })
-	return nil
-}
-
-func (l *Limits) add(queues []string, g *snapshot.NodeGroup, count int) {
-	l.cluster.add(g, count)
-	l.cluster.launches += count
-	for _, q := range queues {
-		l.of(q).add(g, count)
-		l.of(q).staying.add(g, count)
-		l.of(q).launches += count
-		l.of(q).plannedMilliGPU += amountOfNodes(g, count).milliGPU
-	}
-}
+func (l *Account) Nodes(group string) int { return l.cluster.nodesByGroup[group] }
 
 // maxNodesOf returns how many nodes a group may have, given the nodes that the other groups have. If that number results from a limit of
 // the provider, it also returns the name of that limit.
-func (l *Limits) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit string) {
+func (l *Account) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit string) {
 	most = int64(g.Max)
 	for _, limit := range g.ProviderLimits {
 		left := limit.Max
@@ -278,7 +261,7 @@ func (l *Limits) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit st
 
 // windowEnd returns the time at which the number of nodes that were bought for a queue in the preceding hour drops to most. The empty name
 // stands for the whole cluster. It returns zero if waiting does not help.
-func (l *Limits) windowEnd(queue string, most int) time.Time {
+func (l *Account) windowEnd(queue string, most int) time.Time {
 	recent := l.cluster.launches
 	if queue != "" {
 		recent = l.of(queue).launches

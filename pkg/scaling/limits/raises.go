@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -6,17 +6,17 @@ import (
 
 // Raise is a limit that a purchase exceeds. To is the value that would allow the purchase, in the same unit as Allowed.
 type Raise struct {
-	ExceededLimit
+	Exceeded
 
 	To int64
 }
 
 // Raises returns all limits that would have to be raised for a purchase, whereas Take returns only the first one. It leaves out limits on
 // new nodes per hour if waiting is enough to meet them. path has the queue and its ancestors, starting with the queue itself.
-func (l *Limits) Raises(path []string, g *snapshot.NodeGroup, count int) (out []Raise) {
+func (l *Account) Raises(path []string, g *snapshot.NodeGroup, count int) (out []Raise) {
 	for _, e := range l.allExceeded(path, g, count) {
 		switch {
-		case e.Kind.countsExistingNodes():
+		case e.Kind.CountsExistingNodes():
 			out = append(out, Raise{e, max(1, e.Used+e.Needed())})
 		case e.Kind == NotConfigured && e.Source == InConfiguration: // An invalid annotation needs a correction, and not a higher value.
 			out = append(out, Raise{e, max(1, l.used(e.Queue).milliGPU+amountOfNodes(g, count).milliGPU)})

@@ -1,10 +1,10 @@
-package scaling_test
+package workers_test
 
 import (
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
 
 // TestScaleDownFollowsSpotPolicy shrinks a group whose youngest worker is the only one on an on-demand node.
@@ -24,7 +24,7 @@ func TestScaleDownFollowsSpotPolicy(t *testing.T) {
 			Queues:         []*snapshot.Queue{{Name: "a", Parent: "parent"}, {Name: "parent"}},
 			PurchaseLimits: map[string]snapshot.PurchaseLimits{"parent": {SpotPolicy: policy}},
 		}
-		steps, _ := scaling.WorkerSteps(s, []scaling.Grant{{Gang: "g", Group: "w", Replicas: 1}})
+		steps, _ := workers.Steps(s, []workers.Grant{{Gang: "g", Group: "w", Replicas: 1}})
 		if got := summary(steps); got != want {
 			t.Errorf("%s: got %q, want %q", policy, got, want)
 		}

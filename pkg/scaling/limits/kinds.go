@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"fmt"
@@ -7,12 +7,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// LimitKind identifies a scaling limit.
-type LimitKind int
+// Kind identifies a scaling limit.
+type Kind int
 
 // These are the kinds of scaling limits. If a purchase exceeds several limits that are set in one place, the first one is reported.
 const (
-	MaxNodesOfGroup LimitKind = iota
+	MaxNodesOfGroup Kind = iota
 	MaxNodesOfCluster
 	MaxGPUsOfQueue
 	MaxNodesOfQueue
@@ -21,8 +21,8 @@ const (
 	MaxMonthlyCost
 	NotConfigured // The queue has no valid scaling limits, so nothing may be bought for it.
 
-	// NumLimitKinds is the number of kinds.
-	NumLimitKinds
+	// NumKinds is the number of kinds.
+	NumKinds
 )
 
 // Unit is what a limit is measured in.
@@ -50,7 +50,7 @@ type limitRule struct {
 }
 
 // limitRules is the table from which all scaling limits are checked, attributed to workloads, named and raised.
-var limitRules = [NumLimitKinds]limitRule{
+var limitRules = [NumKinds]limitRule{
 	MaxNodesOfGroup: { // Its value depends on the other node groups. See maxNodesOf.
 		field: "maxNodes", unit: Nodes, isPerGroup: true,
 		measure: func(a amount) int64 { return int64(a.nodesInGroup) },
@@ -104,16 +104,16 @@ func valueOf[T ~int | ~int64](limit *T) (value int64, isSet bool) {
 }
 
 // Field returns the name of the field that sets the limit.
-func (k LimitKind) Field() string { return limitRules[k].field }
+func (k Kind) Field() string { return limitRules[k].field }
 
 // Unit returns what the limit is measured in.
-func (k LimitKind) Unit() Unit { return limitRules[k].unit }
+func (k Kind) Unit() Unit { return limitRules[k].unit }
 
 // IsPerGroup reports whether the limit has a separate value for each node group.
-func (k LimitKind) IsPerGroup() bool { return limitRules[k].isPerGroup }
+func (k Kind) IsPerGroup() bool { return limitRules[k].isPerGroup }
 
 // OfQueue returns the value that the limits of a queue have for the nodes of a group.
-func (k LimitKind) OfQueue(l *snapshot.PurchaseLimits, group string) (value int64, isSet bool) {
+func (k Kind) OfQueue(l *snapshot.PurchaseLimits, group string) (value int64, isSet bool) {
 	if read := limitRules[k].ofQueue; read != nil {
 		return read(l, group)
 	}
@@ -121,7 +121,7 @@ func (k LimitKind) OfQueue(l *snapshot.PurchaseLimits, group string) (value int6
 }
 
 // OfCluster returns the value of the limit for the whole cluster.
-func (k LimitKind) OfCluster(l *snapshot.ClusterLimits) (value int64, isSet bool) {
+func (k Kind) OfCluster(l *snapshot.ClusterLimits) (value int64, isSet bool) {
 	if read := limitRules[k].ofCluster; read != nil {
 		return read(l)
 	}
@@ -129,21 +129,21 @@ func (k LimitKind) OfCluster(l *snapshot.ClusterLimits) (value int64, isSet bool
 }
 
 // isMeasured reports whether the limit is checked by counting nodes.
-func (k LimitKind) isMeasured() bool { return limitRules[k].measure != nil }
+func (k Kind) isMeasured() bool { return limitRules[k].measure != nil }
 
 // measure returns how much of an amount counts against the limit.
-func (k LimitKind) measure(a amount) int64 {
+func (k Kind) measure(a amount) int64 {
 	if !k.isMeasured() {
 		return 0
 	}
 	return limitRules[k].measure(a)
 }
 
-// countsExistingNodes reports whether a node counts against the limit for as long as it exists.
-func (k LimitKind) countsExistingNodes() bool { return k.isMeasured() && k.Unit() != NodesPerHour }
+// CountsExistingNodes reports whether a node counts against the limit for as long as it exists.
+func (k Kind) CountsExistingNodes() bool { return k.isMeasured() && k.Unit() != NodesPerHour }
 
 // roundingError returns by how much the sum of a queue's shares may change if the same pods are counted in another order.
-func (k LimitKind) roundingError() int64 {
+func (k Kind) roundingError() int64 {
 	if k.Unit() == DollarsPerHour || k.Unit() == GPUs {
 		return 8
 	}

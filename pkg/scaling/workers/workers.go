@@ -1,4 +1,4 @@
-package scaling
+package workers
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // resize computes the change to one worker group.
@@ -40,7 +41,7 @@ func (r *resize) step() (plan.Step, time.Time) {
 		WorkersToDelete:    r.WorkersToDelete,
 		CompletedDeletions: r.DeletedByCapmgr,
 	}
-	due := earliest(r.scale(&step), r.surplusDue())
+	due := times.Earliest(r.scale(&step), r.surplusDue())
 	if step.From == step.To && len(step.CompletedDeletions) == 0 {
 		if to, _ := r.target(); !r.ChangedByOthers || r.grant == nil || to != r.Replicas {
 			return nil, due
@@ -131,7 +132,7 @@ func (r *resize) idleSurplus() (n int) {
 func (r *resize) surplusDue() (due time.Time) {
 	for _, since := range r.idleTimes() {
 		if at := since.Add(SurplusIdleTimeout); at.After(r.now) {
-			due = earliest(due, at)
+			due = times.Earliest(due, at)
 		}
 	}
 	return due

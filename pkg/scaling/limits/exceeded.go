@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"cmp"
@@ -9,7 +9,7 @@ import (
 )
 
 // ID identifies the limit in a status.
-func (e *ExceededLimit) ID() plan.ScalingLimit {
+func (e *Exceeded) ID() plan.ScalingLimit {
 	id := plan.ScalingLimit{Field: e.Kind.Field(), Queue: e.Queue}
 	if e.Kind.IsPerGroup() {
 		id.NodeGroup = e.Group.Name
@@ -18,7 +18,7 @@ func (e *ExceededLimit) ID() plan.ScalingLimit {
 }
 
 // Needed returns how much of the limit the nodes would use, in the unit of Used.
-func (e *ExceededLimit) Needed() int64 {
+func (e *Exceeded) Needed() int64 {
 	if e.Group == nil {
 		return 0
 	}
@@ -26,44 +26,44 @@ func (e *ExceededLimit) Needed() int64 {
 }
 
 // Covers reports whether the nodes of a group, which may be nil, count against the limit.
-func (e *ExceededLimit) Covers(g *snapshot.NodeGroup) bool {
+func (e *Exceeded) Covers(g *snapshot.NodeGroup) bool {
 	return g != nil && e.Kind.measure(amountOfNodes(g, 1)) > 0 && (!e.Kind.IsPerGroup() || g.Name == e.Group.Name)
 }
 
 // IsExceededAlone reports whether the nodes would exceed the limit even if nothing else counted against it.
-func (e *ExceededLimit) IsExceededAlone() bool { return e.allowsNothing() || e.Needed() > e.Allowed }
+func (e *Exceeded) IsExceededAlone() bool { return e.AllowsNothing() || e.Needed() > e.Allowed }
 
-// allowsNothing reports whether the limit is zero, in which case raising other limits would not help.
-func (e *ExceededLimit) allowsNothing() bool { return e.Allowed == 0 }
+// AllowsNothing reports whether the limit is zero, in which case raising other limits would not help.
+func (e *Exceeded) AllowsNothing() bool { return e.Allowed == 0 }
 
 // isExceeded compares the nodes with what is left of the limit. A limit on GPUs concerns nodes without GPUs only if it is zero, which is
 // the documented way to forbid all purchases.
-func (e *ExceededLimit) isExceeded() bool {
+func (e *Exceeded) isExceeded() bool {
 	needed := e.Needed()
 	if e.Kind.Unit() == GPUs && needed == 0 {
-		return e.allowsNothing()
+		return e.AllowsNothing()
 	}
 	return e.Used+needed > e.Allowed
 }
 
-// exceeded returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
+// Refusal returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
 // a queue limit of zero comes first, then a spent budget, then the queue limits that also keep the pods off existing nodes, then the limits
 // of the node group and the cluster, and then the other limits of the queues.
-func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
+func (l *Account) Refusal(queues []string, g *snapshot.NodeGroup, count int) *Exceeded {
 	ofQueue := strictest(l.exceededOfQueues(queues, g, count, l.usedForPurchase))
-	if ofQueue != nil && ofQueue.allowsNothing() {
+	if ofQueue != nil && ofQueue.AllowsNothing() {
 		return ofQueue
 	}
 	var queue string
 	if len(queues) > 0 {
 		queue = queues[0]
 	}
-	if spent := l.budgets.BlocksPurchases(queue); spent != nil {
+	if spent := l.Budgets.BlocksPurchases(queue); spent != nil {
 		e := spent.Limit()
 		e.Group, e.Count = g, count
 		return e
 	}
-	if ofQueue != nil && l.restrictsStarts(ofQueue) {
+	if ofQueue != nil && l.RestrictsStarts(ofQueue) {
 		return ofQueue
 	}
 	if ofCluster := l.exceededOfCluster(g, count); len(ofCluster) > 0 {
@@ -72,13 +72,13 @@ func (l *Limits) exceeded(queues []string, g *snapshot.NodeGroup, count int) *Ex
 	return l.withEnd(ofQueue)
 }
 
-// restrictsStarts reports whether a limit would still be in the way if the nodes existed.
-func (l *Limits) restrictsStarts(e *ExceededLimit) bool {
-	return e.Queue != "" && e.Kind.countsExistingNodes() && !l.snapshot.Limits.IgnoresEmptyNodes
+// RestrictsStarts reports whether a limit would still be in the way if the nodes existed.
+func (l *Account) RestrictsStarts(e *Exceeded) bool {
+	return e.Queue != "" && e.Kind.CountsExistingNodes() && !l.snapshot.Limits.IgnoresEmptyNodes
 }
 
 // withEnd fills in when a limit lifts by itself. The limit may be nil.
-func (l *Limits) withEnd(e *ExceededLimit) *ExceededLimit {
+func (l *Account) withEnd(e *Exceeded) *Exceeded {
 	if e != nil && e.Kind.Unit() == NodesPerHour {
 		e.Until = l.windowEnd(e.Queue, int(e.Allowed)-e.Count)
 	}
@@ -86,11 +86,11 @@ func (l *Limits) withEnd(e *ExceededLimit) *ExceededLimit {
 }
 
 // strictest returns the first of some limits, unless a later one is zero or is a lower one of the same kind.
-func strictest(all []ExceededLimit) (first *ExceededLimit) {
+func strictest(all []Exceeded) (first *Exceeded) {
 	for k := range all {
 		e := &all[k]
 		first = cmp.Or(first, e)
-		isComparable := e.allowsNothing() || e.Kind == first.Kind
+		isComparable := e.AllowsNothing() || e.Kind == first.Kind
 		if isComparable && e.Allowed < first.Allowed {
 			first = e
 		}
@@ -98,14 +98,14 @@ func strictest(all []ExceededLimit) (first *ExceededLimit) {
 	return first
 }
 
-// exceededBeside is like exceeded, for a purchase that also has one node of each of some other groups. A group may be listed many times.
-func (l *Limits) exceededBeside(others []*snapshot.NodeGroup, queues []string, g *snapshot.NodeGroup, count int) *ExceededLimit {
+// RefusalBeside is like Refusal, for a purchase that also has one node of each of some other groups. A group may be listed many times.
+func (l *Account) RefusalBeside(others []*snapshot.NodeGroup, queues []string, g *snapshot.NodeGroup, count int) *Exceeded {
 	var sum tally
 	for _, other := range others {
 		sum.count(other.Name, amountOfPurchase(other, 1), 1)
 		l.add(queues, other, 1)
 	}
-	e := l.exceeded(queues, g, count)
+	e := l.Refusal(queues, g, count)
 	for _, other := range others {
 		l.add(queues, other, -1)
 	}
@@ -121,9 +121,9 @@ func (l *Limits) exceededBeside(others []*snapshot.NodeGroup, queues []string, g
 }
 
 // exceededOfCluster returns all limits of the node group and the cluster that a purchase would exceed.
-func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []ExceededLimit) {
+func (l *Account) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []Exceeded) {
 	used := l.cluster.seenFrom(g.Name)
-	for kind := range NumLimitKinds {
+	for kind := range NumKinds {
 		allowed, isSet := kind.OfCluster(&l.snapshot.Limits)
 		var providerLimit string
 		if kind == MaxNodesOfGroup {
@@ -131,7 +131,7 @@ func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []Exce
 		} else if !isSet || !kind.isMeasured() {
 			continue
 		}
-		e := ExceededLimit{Kind: kind, Group: g, Count: count, Used: kind.measure(used), Allowed: allowed, ProviderLimit: providerLimit}
+		e := Exceeded{Kind: kind, Group: g, Count: count, Used: kind.measure(used), Allowed: allowed, ProviderLimit: providerLimit}
 		if e.isExceeded() {
 			all = append(all, e)
 		}
@@ -140,11 +140,11 @@ func (l *Limits) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []Exce
 }
 
 // usageFunc returns how much of a limit a queue already uses.
-type usageFunc func(kind LimitKind, queue, group string) int64
+type usageFunc func(kind Kind, queue, group string) int64
 
 // usedForPurchase is the usageFunc for new nodes.
-func (l *Limits) usedForPurchase(kind LimitKind, queue, group string) int64 {
-	if !kind.countsExistingNodes() {
+func (l *Account) usedForPurchase(kind Kind, queue, group string) int64 {
+	if !kind.CountsExistingNodes() {
 		return kind.measure(l.of(queue).seenFrom(group))
 	}
 	if l.looksAhead {
@@ -154,19 +154,19 @@ func (l *Limits) usedForPurchase(kind LimitKind, queue, group string) int64 {
 }
 
 // exceededOfQueues returns all limits of a queue and its ancestors that some more nodes would exceed.
-func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int, used usageFunc) (all []ExceededLimit) {
-	settings := l.limitsAlong(queues)
+func (l *Account) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count int, used usageFunc) (all []Exceeded) {
+	settings := l.SettingsAlong(queues)
 	if len(settings) == 0 && len(queues) > 0 {
-		return []ExceededLimit{{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}}
+		return []Exceeded{{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}}
 	}
 	for k := range settings {
 		limits := &settings[k]
-		e := ExceededLimit{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
+		e := Exceeded{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
 		if limits.Invalid != "" {
 			all = append(all, e)
 			continue
 		}
-		for kind := range NumLimitKinds {
+		for kind := range NumKinds {
 			allowed, isSet := kind.OfQueue(&limits.PurchaseLimits, g.Name)
 			if !isSet || !kind.isMeasured() {
 				continue
@@ -181,16 +181,26 @@ func (l *Limits) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count 
 }
 
 // allExceeded returns all limits that a purchase would exceed, except monthly budgets.
-func (l *Limits) allExceeded(queues []string, g *snapshot.NodeGroup, count int) []ExceededLimit {
+func (l *Account) allExceeded(queues []string, g *snapshot.NodeGroup, count int) []Exceeded {
 	return slices.Concat(l.exceededOfCluster(g, count), l.exceededOfQueues(queues, g, count, l.usedForPurchase))
 }
 
 // NeverAllow reports whether any limit would refuse some nodes for a queue even if nothing else counted against it.
-func (l *Limits) NeverAllow(queue string, g *snapshot.NodeGroup, count int) bool {
-	return slices.ContainsFunc(l.allExceeded(l.pathOf(queue), g, count), func(e ExceededLimit) bool {
+func (l *Account) NeverAllow(queue string, g *snapshot.NodeGroup, count int) bool {
+	return slices.ContainsFunc(l.allExceeded(l.pathOf(queue), g, count), func(e Exceeded) bool {
 		if e.ProviderLimit != "" { // Allowed is only what the other node groups have left.
 			return slices.ContainsFunc(g.ProviderLimits, func(p snapshot.ProviderLimit) bool { return p.PerNode*int64(count) > p.Max })
 		}
 		return e.IsExceededAlone()
 	})
+}
+
+// CountsExistingNodes reports whether terminating nodes could bring a purchase within the limit.
+func (e *Exceeded) CountsExistingNodes() bool {
+	return e.Kind.CountsExistingNodes() && e.Allowed > 0
+}
+
+// IsFirm reports whether the limit applies even to a successor. A credit only makes up for what a queue already uses.
+func (e *Exceeded) IsFirm() bool {
+	return e.Queue == "" || !e.Kind.CountsExistingNodes() || e.IsExceededAlone()
 }

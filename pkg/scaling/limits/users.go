@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"cmp"
@@ -11,14 +11,14 @@ import (
 type User struct {
 	// Gang is formatted by snapshot.ObjectRef.String. It is empty for nodes that no gang uses.
 	Gang string
-	// Used is in the same unit as ExceededLimit.Used.
+	// Used is in the same unit as Exceeded.Used.
 	Used int64
 }
 
 // Users returns the gangs that use a limit, starting with the largest user. It reads all nodes, and is only meant for statuses. The
 // purchases of the current decision are not included.
-func (l *Limits) Users(e *ExceededLimit) []User {
-	u := limitUsers{Limits: l, limit: e, used: map[*snapshot.Gang]int64{}}
+func (l *Account) Users(e *Exceeded) []User {
+	u := limitUsers{Account: l, limit: e, used: map[*snapshot.Gang]int64{}}
 	byName := map[string]int64{}
 	if e.Kind.Unit() == NodesPerHour {
 		for _, p := range l.snapshot.RecentPurchases {
@@ -48,10 +48,10 @@ func (l *Limits) Users(e *ExceededLimit) []User {
 	return users
 }
 
-// limitUsers adds up how much of one limit each gang uses. It has to follow the rules of NewLimits.
+// limitUsers adds up how much of one limit each gang uses. It has to follow the rules of NewAccount.
 type limitUsers struct {
-	*Limits
-	limit *ExceededLimit
+	*Account
+	limit *Exceeded
 	used  map[*snapshot.Gang]int64
 }
 
@@ -73,7 +73,7 @@ func (u *limitUsers) addNodes() {
 			if g := u.snapshot.NodeGroup(part.Group); g != nil && u.concerns(chargedQueue(u.snapshot, b)) {
 				reserved := reservedOf(g, part)
 				u.add(u.snapshot.Gang(b.Owner()), g, part.Count-reserved)
-				u.add(u.snapshot.Gang(b.Owner()), withoutPrice(g), reserved)
+				u.add(u.snapshot.Gang(b.Owner()), WithoutPrice(g), reserved)
 			}
 		}
 	}
@@ -98,7 +98,7 @@ func (u *limitUsers) addNodes() {
 		for _, i := range g.Instances {
 			unused := !requested[i.ID] && (i.Node == "" || idle[i.ID]) && (!i.Reserved || u.limit.Queue == "")
 			if unused && i.State != snapshot.InstanceTerminating && u.concerns(i.Queue) {
-				u.add(nil, chargedAs(g, i.ID), 1)
+				u.add(nil, ChargedAs(g, i.ID), 1)
 			}
 		}
 	}

@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"slices"
@@ -18,7 +18,7 @@ func (s *Starts) getsEmptyNode(a placement.Arrival) bool {
 	}
 	// Any waiting replica of an owner could pass for the one that is moved, so replicas get only the planned destinations.
 	isUnderWay := len(g.Running) > 0 ||
-		(g.Kind != "Pod" && slices.ContainsFunc(s.Snapshot.Relocations, func(r *snapshot.Relocation) bool { return isMoved(g, r) }))
+		(g.Kind != "Pod" && slices.ContainsFunc(s.snapshot.Relocations, func(r *snapshot.Relocation) bool { return isMoved(g, r) }))
 	return isOfMinimum(a) && (isUnderWay || s.evictsOwnWork(a, func(*snapshot.Gang) bool { return true }))
 }
 
@@ -43,9 +43,9 @@ func (s *Starts) Commit(g *gang.Info, placed []snapshot.PlannedChange) {
 		return
 	}
 	for _, c := range placed {
-		if !s.granted[c.Pod] && s.Limits.restrict(g.Queue, c.Node.Group) {
+		if !s.granted[c.Pod] && s.restrict(g.Queue, c.Node.Group) {
 			s.granted[c.Pod] = true
-			s.Journal.Record(func() { delete(s.granted, c.Pod) })
+			s.journal.Record(func() { delete(s.granted, c.Pod) })
 		}
 	}
 }
@@ -54,11 +54,11 @@ func (s *Starts) Commit(g *gang.Info, placed []snapshot.PlannedChange) {
 // the victim leaves them alone on it. Beyond their quota, that also applies if the victim would buy another node instead.
 func (s *Starts) AllowsEviction(g *gang.Info, pods, victim []*snapshot.Pod) bool {
 	return s == nil || !slices.ContainsFunc(victim, func(p *snapshot.Pod) bool {
-		a := placement.Arrival{Pod: pods[0], Node: s.Nodes.ByName[p.Node], Gang: g, Together: pods}
+		a := placement.Arrival{Pod: pods[0], Node: s.nodes.ByName[p.Node], Gang: g, Together: pods}
 		if a.Node == nil || !s.IsLimited(a) {
 			return false
 		}
-		other := s.Snapshot.Gang(p.Gang)
+		other := s.snapshot.Gang(p.Gang)
 		if other == nil || other.Queue == g.Queue || (isOfMinimum(a) && len(g.Running) > 0) {
 			return false
 		}
@@ -69,19 +69,14 @@ func (s *Starts) AllowsEviction(g *gang.Info, pods, victim []*snapshot.Pod) bool
 
 // wouldBuyInstead reports whether a gang could buy a node for a pod that it loses.
 func (s *Starts) wouldBuyInstead(g *snapshot.Gang, p *snapshot.Pod) bool {
-	queues := s.Limits.pathOf(g.Queue)
-	offers, _ := s.OffersOf(queues)
-	return g.End == nil && slices.ContainsFunc(offers, func(o Offer) bool {
-		if o.Unavailable != Available || !placement.HasCapacity(o.Template, p) {
-			return false
-		}
-		e := s.Limits.exceeded(queues, o.Group, 1)
-		if e == nil || e.Queue == "" || !e.Kind.countsExistingNodes() {
+	return g.End == nil && slices.ContainsFunc(s.onSale(g.Queue, p), func(in *snapshot.NodeGroup) bool {
+		e := s.Refusal(s.pathOf(g.Queue), in, 1)
+		if e == nil || e.Queue == "" || !e.Kind.CountsExistingNodes() {
 			return e == nil
 		}
-		on := s.Limits.touch(s.Snapshot.Node(p.Node)).before
+		on := s.touch(s.snapshot.Node(p.Node)).before
 		others := slices.DeleteFunc(slices.Clone(on.gangs), func(o occupant) bool { return o.gang == g })
-		freed := s.Limits.chargeOf(e.Queue, on.node, on.gangs).plus(s.Limits.chargeOf(e.Queue, on.node, others), -1)
+		freed := s.chargeOf(e.Queue, on.node, on.gangs).plus(s.chargeOf(e.Queue, on.node, others), -1)
 		return e.Used-e.Kind.measure(freed)+e.Needed() <= e.Allowed
 	})
 }
@@ -91,6 +86,6 @@ func (s *Starts) leavesTo(pods, victim []*snapshot.Pod, n *placement.Node) bool 
 	stays := func(p *snapshot.Pod) bool {
 		return !p.BelongsToNode && !p.GoesSoon() && !s.standing.IsEvicted(p) && !slices.Contains(victim, p)
 	}
-	isHere := func(p *snapshot.Pod) bool { return s.Nodes.NodeOf(p) == n }
+	isHere := func(p *snapshot.Pod) bool { return s.nodes.NodeOf(p) == n }
 	return !slices.ContainsFunc(n.Pods, stays) && slices.ContainsFunc(pods, isHere)
 }

@@ -1,4 +1,4 @@
-package scaling
+package workers
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // replica holds the pods of one worker replica. A multi-host replica has several.
@@ -37,7 +38,7 @@ func (r replica) idleSince() (since time.Time) {
 		if !p.IsIdleRayNode() {
 			return time.Time{}
 		}
-		since = latest(since, p.RayNode.IdleSince)
+		since = times.Latest(since, p.RayNode.IdleSince)
 	}
 	return since
 }
@@ -51,9 +52,9 @@ func (r replica) isRequested() bool {
 func (r replica) started() (at time.Time) {
 	for _, p := range r {
 		if p.Started.IsZero() {
-			at = latest(at, p.Created)
+			at = times.Latest(at, p.Created)
 		} else {
-			at = latest(at, p.Started)
+			at = times.Latest(at, p.Started)
 		}
 	}
 	return at

@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"slices"
@@ -58,7 +58,7 @@ func (o *Occupancy) Forget(g *snapshot.Gang) {
 
 // allOccupants returns the occupants of all nodes in a snapshot, and recomputes only the nodes that have changed. The result is valid
 // until the next call.
-func (l *Limits) allOccupants() []occupants {
+func (l *Account) allOccupants() []occupants {
 	o, s := l.occupancy, l.snapshot
 	known := o.nodes
 	if len(known) == len(s.Nodes) { // Usually no node has come or gone, so the entries can stay where they are.
@@ -83,7 +83,7 @@ func (l *Limits) allOccupants() []occupants {
 	return o.nodes
 }
 
-func (l *Limits) termsOf(n *snapshot.Node) terms {
+func (l *Account) termsOf(n *snapshot.Node) terms {
 	g := l.snapshot.NodeGroup(n.Group)
 	if g == nil {
 		return terms{}
@@ -91,7 +91,7 @@ func (l *Limits) termsOf(n *snapshot.Node) terms {
 	return terms{g.PriceIn(n.Zone), amountOfNodes(g, 1).milliGPU, g.IsReserved(n.InstanceID), l.tariff.PodsPayAll(g, n)}
 }
 
-func (l *Limits) occupantsOf(n *snapshot.Node) occupants {
+func (l *Account) occupantsOf(n *snapshot.Node) occupants {
 	all := occupants{node: n, terms: l.termsOf(n), unmanaged: slices.ContainsFunc(n.Pods, (*snapshot.Pod).IsUnmanaged)}
 	all.gangs = l.divide(n, billing.PayingPods(n))
 	if all.staying = all.gangs; slices.ContainsFunc(n.Pods, (*snapshot.Pod).GoesSoon) {
@@ -106,7 +106,7 @@ func stayingPods(n *snapshot.Node) []*snapshot.Pod {
 }
 
 // divide returns what each gang pays if some pods are all that run on a node.
-func (l *Limits) divide(n *snapshot.Node, pods []*snapshot.Pod) (gangs []occupant) {
+func (l *Account) divide(n *snapshot.Node, pods []*snapshot.Pod) (gangs []occupant) {
 	bill := l.tariff.Bill(n)
 	whole := l.wholeOf(n, bill)
 	bill.Hourly = whole.cost
@@ -132,7 +132,7 @@ func (l *Limits) divide(n *snapshot.Node, pods []*snapshot.Pod) (gangs []occupan
 }
 
 // wholeOf returns the GPUs and the price with which a node counts against the limits.
-func (l *Limits) wholeOf(n *snapshot.Node, bill billing.Bill) amount {
+func (l *Account) wholeOf(n *snapshot.Node, bill billing.Bill) amount {
 	t := l.termsOf(n)
 	whole := amount{milliGPU: max(t.milliGPU, n.Allocatable.MilliGPU)}
 	if !t.isReserved {

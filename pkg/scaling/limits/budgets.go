@@ -1,4 +1,4 @@
-package scaling
+package limits
 
 import (
 	"slices"
@@ -20,8 +20,8 @@ type Budget struct {
 func (b Budget) IsSpent() bool { return b.Spent >= b.Allowed }
 
 // Limit describes the budget as a limit that blocks a purchase.
-func (b Budget) Limit() *ExceededLimit {
-	e := &ExceededLimit{Kind: MaxMonthlyCost, Queue: b.Queue, Source: b.Source, Used: int64(b.Spent), Allowed: int64(b.Allowed)}
+func (b Budget) Limit() *Exceeded {
+	e := &Exceeded{Kind: MaxMonthlyCost, Queue: b.Queue, Source: b.Source, Used: int64(b.Spent), Allowed: int64(b.Allowed)}
 	if b.Allowed > 0 {
 		e.Until = b.Resets
 	}
@@ -79,7 +79,7 @@ func (b *Budgets) Of(queue string) []Budget {
 			budgets = append(budgets, Budget{queue, source, *allowed, b.spent[queue], resets})
 		}
 	}
-	for limits := range AllLimitsOf(b.snapshot, b.snapshot.Path(queue)) {
+	for limits := range SettingsOf(b.snapshot, b.snapshot.Path(queue)) {
 		add(limits.Queue, limits.Source, limits.MaxMonthlyCost)
 	}
 	add("", InConfiguration, b.snapshot.Limits.MaxMonthlyCost)

@@ -1,0 +1,41 @@
+package scaling
+
+import (
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+)
+
+// LimitStarts applies the scaling limits to all further placements, unless the configuration turns that off.
+func (m *Market) LimitStarts(standing limits.Standing) *limits.Starts {
+	if !m.Snapshot.Limits.IgnoresEmptyNodes {
+		m.starts = limits.NewStarts(m.Limits, standing, m.onSale)
+		m.Nodes.Starts = m.starts
+	}
+	return m.starts
+}
+
+func (m *Market) onSale(queue string, p *snapshot.Pod) (groups []*snapshot.NodeGroup) {
+	offers, _ := m.OffersOf(m.pathOf(queue))
+	for _, o := range offers {
+		if o.Unavailable == Available && placement.HasCapacity(o.Template, p) {
+			groups = append(groups, o.Group)
+		}
+	}
+	return groups
+}
+
+// isExempt reports whether a pod may get a new node beyond the limits of its queue.
+func (b *buyer) isExempt(pod *snapshot.Pod, g *snapshot.NodeGroup) bool {
+	isForWork := b.replaces != nil || b.Snapshot.Gang(b.gang.ID) != nil
+	return b.starts != nil && isForWork && b.starts.Succeeds(b.gang, pod, g, g.Price)
+}
+
+// takeFor counts a new node for a pod against the limits, or returns the limit that forbids it.
+func (b *buyer) takeFor(pod *snapshot.Pod, g *snapshot.NodeGroup) *limits.Exceeded {
+	limit := b.Limits.Take(b.queues, g, 1)
+	if limit == nil || limit.IsFirm() || !b.isExempt(pod, g) {
+		return limit
+	}
+	return b.Limits.TakeOnCredit(b.queues, g)
+}
