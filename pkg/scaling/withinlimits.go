@@ -7,9 +7,9 @@ import (
 )
 
 // LimitStarts applies the scaling limits to all further placements, unless the configuration turns that off.
-func (m *Market) LimitStarts(standing limits.Standing) *limits.Starts {
+func (m *Market) LimitStarts(decision limits.Decision) *limits.Starts {
 	if !m.Snapshot.Limits.IgnoresEmptyNodes {
-		m.starts = limits.NewStarts(m.Limits, standing, m.onSale)
+		m.starts = limits.NewStarts(m.Limits, decision, m.onSale)
 		m.Nodes.Starts = m.starts
 	}
 	return m.starts

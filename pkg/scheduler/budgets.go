@@ -12,7 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// Monthly budgets decide which work may start, but they never stop running work. This file covers starting work. Package scaling keeps
+// Monthly budgets decide which work may start, but they never stop running work. This file covers starting work. Package limits keeps
 // purchases within the budgets.
 
 // accounts applies the monthly budgets.
@@ -43,17 +43,10 @@ type itemKey struct {
 // start.
 func (ac *accounts) budgetSpent(g *gang.Info, unit *gang.Unit) *facts.Result {
 	spent := ac.budgets.Spent(g.Queue)
-	if spent == nil || g.NonPreemptible || ac.continuesWork(g, unit) {
+	if spent == nil || g.NonPreemptible || ac.isExempt(g, unit, limits.SpentBudget) {
 		return nil
 	}
 	return ac.overBudget(facts.OverBudget{Budget: *spent})
-}
-
-// continuesWork reports whether an item is needed to keep work going that has already started. This applies to pods that replace lost
-// ones, to pods that capmgr has moved, and to the pod that submits a RayJob.
-func (ac *accounts) continuesWork(g *gang.Info, unit *gang.Unit) bool {
-	isNeeded := unit == nil || (g.Group(unit.Group).NotElastic && gang.Sum(unit.Pods).MilliGPU == 0)
-	return (len(g.Running) > 0 && isNeeded) || ac.replacesLostPods(g, unit) || ac.claimOf(g) == relocated
 }
 
 // replacesLostPods reports whether an item takes the place of pods that its workload has lost with their nodes.
@@ -76,7 +69,7 @@ func (ac *accounts) commitCost(item *queue.Item, found *facts.Result) *facts.Res
 	if len(ac.budgets.Of(g.Queue)) == 0 {
 		return nil
 	}
-	if spent := ac.budgets.Spent(g.Queue); spent != nil && !ac.continuesWork(g, item.Unit) {
+	if spent := ac.budgets.Spent(g.Queue); spent != nil && !ac.isExempt(g, item.Unit, limits.SpentBudget) {
 		if !g.NonPreemptible || found.Purchase != nil || ac.evictsFromBilledNodes(found) {
 			return ac.overBudget(facts.OverBudget{Budget: *spent})
 		}
@@ -148,26 +141,16 @@ func (ac *accounts) setAside(item *queue.Item, found *facts.Result) *facts.Resul
 	c.placed[key] = found.Placed
 	ac.journal.Record(func() { c.placed[key] = previous })
 
+	if ac.isExempt(g, item.Unit, limits.DeclaredCost) || ac.usesPurchase(found) {
+		return nil
+	}
 	const roundingError = 1000 // Dividing a node among more pods can change their total by some millionths of a dollar.
 	for k, b := range budgets {
-		if total := c.costs.Of(b); total > max(before[k]+roundingError, b.Allowed-b.Spent) && !ac.isUnderWay(item, found) {
+		if total := c.costs.Of(b); total > max(before[k]+roundingError, b.Allowed-b.Spent) {
 			return ac.overBudget(facts.OverBudget{Budget: b, Cost: total - others[k], Committed: others[k]})
 		}
 	}
 	return nil
-}
-
-// isUnderWay reports whether an earlier decision has already allowed an item to start. Such an item is not refused later over a few cents,
-// because that would waste the nodes that were bought for it and the work that was evicted for it.
-func (ac *accounts) isUnderWay(item *queue.Item, found *facts.Result) bool {
-	g := item.Gang
-	if ac.continuesWork(g, item.Unit) || (item.Unit == nil && ac.claimOf(g) <= resumed) {
-		return true
-	}
-	return found.Purchase == nil && (found.Progress != nil || slices.ContainsFunc(found.Placed, func(c snapshot.PlannedChange) bool {
-		n := ac.nodes.Find(c.Node)
-		return n != nil && ac.boughtFor(g, n.Node)
-	}))
 }
 
 func (ac *accounts) committed() *commitments {

@@ -36,7 +36,7 @@ func newDecider(s *Scheduler) *decider {
 	s.queues.Fits = d.finder.fitsNow
 	if d.market != nil {
 		d.market.Followers = d.turns.followers
-		d.starts = d.market.LimitStarts(&standing{accounts: &d.accounts})
+		d.starts = d.market.LimitStarts(&limitsView{accounts: &d.accounts})
 		d.preemption.MayTakeOver = d.starts.AllowsEviction
 		d.chooser.spareNodes = d.fleet.spareNodesNow
 	}

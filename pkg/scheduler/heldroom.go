@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -199,18 +200,11 @@ func (ch *chooser) takesRoom(room *heldRoom, found *facts.Result) bool {
 // yieldsTo reports whether an item has to leave held room alone.
 func (ch *chooser) yieldsTo(room *heldRoom, item *queue.Item) bool {
 	g, first := item.Gang, ch.outcome(room.first.Item.Gang)
-	if g == first.Info || first.Result.Holds || g.Priority > first.Priority || ch.rules.isNeverHeldBack(item) {
+	if g == first.Info || first.Result.Holds || g.Priority > first.Priority || ch.accounts.isExempt(g, item.Unit, limits.TurnHolds) {
 		return false
 	}
 	endsInTime := first.Reservation != nil && g.ExpectedRuntime > 0 && !ch.now.Add(g.ExpectedRuntime).After(first.Reservation.Start)
-	isUnderWay := item.Unit == nil && ch.claimOf(g) < planned
-	return !endsInTime && !isUnderWay
-}
-
-// isNeverHeldBack reports whether an item is a replica of a service, or replaces lost pods.
-func (ru *rules) isNeverHeldBack(item *queue.Item) bool {
-	g := item.Gang
-	return g.IsReplica() || ru.snapshot.Vacancies[g.ReplacedBy()].Pods > 0 || ru.accounts.continuesWork(g, item.Unit)
+	return !endsInTime
 }
 
 // usesLimitOf reports whether a result counts against the limit that has refused another one.

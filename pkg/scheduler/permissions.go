@@ -129,7 +129,7 @@ func (ru *rules) mayAskAutoscaler(item *queue.Item) bool {
 	if ru.autoscalerWaits.Of(g, item.Unit).TimedOut || ru.queues.Exceeded(g, item.Request, queue.AllocatedAndLeaving) != nil {
 		return false
 	}
-	return ru.budgets.Spent(g.Queue) == nil || ru.accounts.continuesWork(g, item.Unit)
+	return ru.budgets.Spent(g.Queue) == nil || ru.accounts.isExempt(g, item.Unit, limits.SpentBudget)
 }
 
 // evictsBeforeAutoscaler reports whether an item evicts rather than wait for the cluster's autoscaler. Even a gang that prefers nodes does

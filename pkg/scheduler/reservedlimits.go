@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -43,13 +44,13 @@ func (rs *reserver) reserveLimits(item *queue.Item, after *gang.Info, latestEnd 
 func (ru *rules) overtakes(item *queue.Item) *facts.Result {
 	g := item.Gang
 	for _, r := range ru.reservedLimits {
-		isRival := g != r.gang && g.Queue == r.gang.Queue && g.Priority == r.gang.Priority && !ru.isNeverHeldBack(item)
+		isRival := g != r.gang && g.Queue == r.gang.Queue && g.Priority == r.gang.Priority && !ru.accounts.isExempt(g, item.Unit, limits.TurnHolds)
 		endsInTime := g.ExpectedRuntime > 0 && !ru.now.Add(g.ExpectedRuntime).After(r.latestEnd)
 		if !isRival || endsInTime || ru.queues.Exceeded(g, item.Request, queue.Allocated) != nil {
 			continue
 		}
 		isTooMuch := r.queue.Limit.Exceeded(r.queue.Allocated.Add(r.needed).Add(item.Request), item.Request) != snapshot.NumDimensions
-		if isTooMuch && item.Unit == nil && ru.claimOf(g) == unclaimed && !ru.outcome(r.gang).Result.Holds {
+		if isTooMuch && item.Unit == nil && !ru.outcome(r.gang).Result.Holds {
 			return &facts.Result{Reason: plan.WaitingForQuota, Cause: facts.ReservedLimit, Gang: g, Awaited: r.gang}
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -67,7 +68,7 @@ func awaitsPods(g *gang.Info) bool {
 // yieldToVacancies returns why an item that has been placed has to wait for the successors of lost pods, in which case the caller has to
 // roll back. Otherwise, it records the vacancies whose room the item takes.
 func (ch *chooser) yieldToVacancies(item *queue.Item, found *facts.Result) *facts.Result {
-	if len(ch.vacancies) == 0 || ch.accounts.isUnderWay(item, found) || ch.isGranted(item.Gang, item.Unit) || ch.fillsVacancy(item.Gang) {
+	if len(ch.vacancies) == 0 || ch.accounts.isExempt(item.Gang, item.Unit, limits.PlaceHolds) || ch.usesPurchase(found) {
 		return nil
 	}
 	var counted []snapshot.Vacancy
@@ -119,13 +120,6 @@ func (ch *chooser) blocksRestart(item *queue.Item, v *vacancy, open []snapshot.V
 		}
 	}
 	return ch.queues.Exceeded(v.awaited, snapshot.Resources{MilliGPU: needed}, queue.Allocated) != nil
-}
-
-// fillsVacancy reports whether the pods that the decision has placed for a gang's workload only replace lost ones.
-func (ch *chooser) fillsVacancy(g *gang.Info) bool {
-	return !ch.isTaken(g.ReplacedBy()) && slices.ContainsFunc(ch.vacancies, func(v vacancy) bool {
-		return v.workload == g.ReplacedBy() && ch.successorsIn(&v) <= v.Pods
-	})
 }
 
 // successorsIn counts the pods that the decision has placed in a vacancy.

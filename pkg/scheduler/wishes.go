@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -48,7 +49,7 @@ func (sp *spotFilter) chooseShunned(item *queue.Item) (passesOver bool) {
 // mayWait reports whether an item can afford to wait for better nodes. It does not give up capacity that was vacated or reserved for it.
 func (sp *spotFilter) mayWait(item *queue.Item) bool {
 	g := item.Gang
-	hasCapacity := !g.VictimsEvictedAt.IsZero() || g.HasReservation || sp.replacements[g]
+	hasCapacity := g.HasReservation || sp.rules.accounts.isExempt(g, item.Unit, limits.Avoidance)
 	return !sp.areWaived && !hasCapacity && !sp.rules.hasLostLastReplica(item) && !sp.rules.nodesHaveFailed(item)
 }
 

@@ -16,10 +16,10 @@ func (s *Starts) getsEmptyNode(a placement.Arrival) bool {
 	if a.Pod.Node != "" || g.RestartOf != nil || s.isWithinQuota(a) {
 		return true
 	}
-	// Any waiting replica of an owner could pass for the one that is moved, so replicas get only the planned destinations.
-	isUnderWay := len(g.Running) > 0 ||
-		(g.Kind != "Pod" && slices.ContainsFunc(s.snapshot.Relocations, func(r *snapshot.Relocation) bool { return isMoved(g, r) }))
-	return isOfMinimum(a) && (isUnderWay || s.evictsOwnWork(a, func(*snapshot.Gang) bool { return true }))
+	anyGang := func(*snapshot.Gang) bool { return true }
+	// Any waiting replica could pass for the one that is moved, so replicas get only the planned destinations.
+	isExempt := g.Kind != "Pod" && s.decision.IsExempt(g, firstPod(a), NoSettings)
+	return isOfMinimum(a) && (isExempt || s.evictsOwnWork(a, anyGang))
 }
 
 // isWithinQuota reports whether the GPU quota covers a pod. It covers a pod without GPUs, such as a Ray head, only as a part of a minimum
@@ -33,13 +33,13 @@ func (s *Starts) isWithinQuota(a placement.Arrival) bool {
 		gpus = gang.Sum(a.Together).MilliGPU
 	}
 	gpus = max(gpus, a.Pod.RequestOn(a.Node.Node).MilliGPU) // A request for GPU memory has a size only on a node.
-	return gpus > 0 && s.standing.IsWithinGPUQuota(a.Gang, gpus)
+	return gpus > 0 && s.decision.IsWithinGPUQuota(a.Gang, gpus)
 }
 
 // Commit is called when some pods have got their capacity and count for their queue.
 func (s *Starts) Commit(g *gang.Info, placed []snapshot.PlannedChange) {
 	hasGPUs := func(c snapshot.PlannedChange) bool { return c.Pod.Request.MilliGPU > 0 }
-	if s == nil || !s.standing.IsWithinGPUQuota(g, 0) || !slices.ContainsFunc(placed, hasGPUs) {
+	if s == nil || !s.decision.IsWithinGPUQuota(g, 0) || !slices.ContainsFunc(placed, hasGPUs) {
 		return
 	}
 	for _, c := range placed {
@@ -84,7 +84,7 @@ func (s *Starts) wouldBuyInstead(g *snapshot.Gang, p *snapshot.Pod) bool {
 // leavesTo reports whether some of the pods are on a node already, and no running work would stay there without the victim.
 func (s *Starts) leavesTo(pods, victim []*snapshot.Pod, n *placement.Node) bool {
 	stays := func(p *snapshot.Pod) bool {
-		return !p.BelongsToNode && !p.GoesSoon() && !s.standing.IsEvicted(p) && !slices.Contains(victim, p)
+		return !p.BelongsToNode && !p.GoesSoon() && !s.decision.IsEvicted(p) && !slices.Contains(victim, p)
 	}
 	isHere := func(p *snapshot.Pod) bool { return s.nodes.NodeOf(p) == n }
 	return !slices.ContainsFunc(n.Pods, stays) && slices.ContainsFunc(pods, isHere)

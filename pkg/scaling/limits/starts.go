@@ -11,16 +11,16 @@ import (
 // A pod starts on a billed node of a node group only if its queue may use that group, and is within its scaling limits afterwards. If only
 // purchases were limited, a queue could keep any number of nodes running that other queues have bought.
 
-// Standing tells Starts what the scheduler knows about a gang.
-type Standing interface {
+// Decision tells Starts what the scheduler knows about a gang.
+type Decision interface {
 	// IsWithinGPUQuota reports whether the gang's queue stays within its quota with some more thousandths of GPUs.
 	IsWithinGPUQuota(g *gang.Info, milliGPU int64) bool
 	// IsEvicted reports whether the decision evicts a pod.
 	IsEvicted(p *snapshot.Pod) bool
 	// IsEvictedFor is like IsEvicted, but leaves out the evictions for other gangs than the given one.
 	IsEvictedFor(p *snapshot.Pod, id snapshot.GangID) bool
-	// ContinuesWork reports whether a pod is needed to keep work going that has already started.
-	ContinuesWork(g *gang.Info, p *snapshot.Pod) bool
+	// IsExempt reports whether the standing of a waiting pod frees it from a restriction.
+	IsExempt(g *gang.Info, p *snapshot.Pod, from Restriction) bool
 	// Vacancy returns the lost pods whose place a gang may take.
 	Vacancy(g *gang.Info) snapshot.Vacancy
 	// Relatives returns the gangs of the same workload and queue, including the gang itself.
@@ -31,7 +31,7 @@ type Standing interface {
 type Starts struct {
 	*Account
 	onSale   func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup
-	standing Standing
+	decision Decision
 
 	// PassesOver keeps pods off the vacant nodes that it selects, unless it is nil.
 	PassesOver func(*placement.Node) bool
@@ -45,8 +45,8 @@ type Starts struct {
 }
 
 // NewStarts returns the Starts of a decision. onSale returns the node groups from which a queue could get a node for a pod now.
-func NewStarts(l *Account, standing Standing, onSale func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup) *Starts {
-	return &Starts{Account: l, standing: standing, onSale: onSale, granted: map[*snapshot.Pod]bool{}, predecessors: map[*gang.Info]*predecessor{}}
+func NewStarts(l *Account, decision Decision, onSale func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup) *Starts {
+	return &Starts{Account: l, decision: decision, onSale: onSale, granted: map[*snapshot.Pod]bool{}, predecessors: map[*gang.Info]*predecessor{}}
 }
 
 // Allows implements placement.StartPolicy.
@@ -141,40 +141,45 @@ func (s *Starts) increase(a placement.Arrival, queue string, isAlone bool) amoun
 	return l.chargeOf(queue, n, after).plus(l.chargeOf(queue, n, t.staying), -1)
 }
 
-// keepsPermission reports whether an earlier decision has allowed an arrival, and has bought nodes, or stopped or started pods for it.
+// keepsPermission reports whether an earlier decision has allowed an arrival. A limit that was lowered since then must not waste the nodes
+// that were bought for the gang, or the work that was stopped for it.
 func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	g := a.Gang
 	isHere := func(at snapshot.Place) bool {
 		return at.Node.Name == a.Node.Name || (at.Node.Instance != "" && at.Node.Instance == a.Node.InstanceID)
 	}
 	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && slices.ContainsFunc(r.Destinations, isHere) }
-	isFirstUnit := !slices.ContainsFunc(s.nodes.PlacedSince(0, g.ID), func(c snapshot.PlannedChange) bool {
-		return c.Node == a.Node.Node && c.Pod != a.Pod && !slices.Contains(a.Together, c.Pod)
-	})
-	if (isOfMinimum(a) || isFirstUnit) && slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) {
+	if slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
 		return true
 	}
-	hasBought := slices.ContainsFunc(s.snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.Owner() == g.ID })
-	hasVictims := !g.VictimsEvictedAt.IsZero()
-	if k := slices.IndexFunc(s.snapshot.Promises, func(p snapshot.Promise) bool { return p.Gang == g.ID }); k >= 0 {
-		isUnderWay := hasVictims || (isOfMinimum(a) && (hasBought || len(g.Running) > 0 || !g.Ray.ResumedAt.IsZero()))
-		return isUnderWay && slices.ContainsFunc(s.snapshot.Promises[k].Places, isHere)
+	if !s.decision.IsExempt(g, firstPod(a), SecondCheck) {
+		return false
 	}
-	// A new leader may not know which nodes the gang has counted on.
-	isPartlyBound := len(g.Running) > 0 && !g.WasComplete
+	if k := slices.IndexFunc(s.snapshot.Promises, func(p snapshot.Promise) bool { return p.Gang == g.ID }); k >= 0 {
+		return slices.ContainsFunc(s.snapshot.Promises[k].Places, isHere)
+	}
+	// After a crash, the promise for a gang's start may be lost. The gang may then have any node that it could have been promised.
+	isStarting := isOfMinimum(a) && !g.WasComplete
 	isNeverAllowed := func(e Exceeded) bool { return e.IsExceededAlone() }
-	return isOfMinimum(a) && (hasBought || hasVictims || isPartlyBound) && s.mayUse(g.Queue, a.Node.Group) &&
-		!slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
+	return isStarting && s.mayUse(g.Queue, a.Node.Group) && !slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
+}
+
+func (s *Starts) isFirstUnitOnNode(a placement.Arrival) bool {
+	return !slices.ContainsFunc(s.nodes.PlacedSince(0, a.Gang.ID), func(c snapshot.PlannedChange) bool {
+		return c.Node == a.Node.Node && c.Pod != a.Pod && !slices.Contains(a.Together, c.Pod)
+	})
 }
 
 func isMoved(g *gang.Info, r *snapshot.Relocation) bool {
 	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID
 }
 
-// isOfMinimum reports whether the pod belongs to its gang's minimum. A search places either such pods or elastic ones.
-func isOfMinimum(a placement.Arrival) bool {
+// firstPod returns a pod that stands for the whole item of an arrival.
+func firstPod(a placement.Arrival) *snapshot.Pod {
 	if len(a.Together) > 0 {
-		return slices.Contains(a.Gang.Missing, a.Together[0])
+		return a.Together[0]
 	}
-	return slices.Contains(a.Gang.Missing, a.Pod)
+	return a.Pod
 }
+
+func isOfMinimum(a placement.Arrival) bool { return slices.Contains(a.Gang.Missing, firstPod(a)) }

@@ -30,7 +30,7 @@ func (s *Starts) takesOwnPlace(a placement.Arrival) bool {
 
 // isSuperseded reports whether a rollout has already given the place of a running gang to its successor.
 func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
-	return g.IsReplica() && slices.ContainsFunc(s.standing.Relatives(&gang.Info{Gang: g}), func(other *gang.Info) bool {
+	return g.IsReplica() && slices.ContainsFunc(s.decision.Relatives(&gang.Info{Gang: g}), func(other *gang.Info) bool {
 		hasPlace := len(other.Running) > 0 || len(s.nodes.PlacedSince(0, other.ID)) > 0
 		return hasPlace && s.predecessorOf(other).gangs[g.ID]
 	})
@@ -40,7 +40,7 @@ func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
 func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang) bool) bool {
 	return slices.ContainsFunc(a.Node.Pods, func(p *snapshot.Pod) bool {
 		g := s.snapshot.Gang(p.Gang)
-		return g != nil && g.Queue == s.queueOf(a) && counts(g) && s.standing.IsEvictedFor(p, a.Pod.Gang)
+		return g != nil && g.Queue == s.queueOf(a) && counts(g) && s.decision.IsEvictedFor(p, a.Pod.Gang)
 	})
 }
 
@@ -65,7 +65,7 @@ func (s *Starts) predecessorOf(g *gang.Info) *predecessor {
 	if g.RestartOf != nil {
 		old, p.replaced = []*gang.Info{g.RestartOf}, new(g.RestartOf.Allocated.Add(g.RestartOf.MissingRequest))
 	} else if g.IsReplica() {
-		if old = g.Supersedes(s.standing.Relatives(g)); len(old) > 0 {
+		if old = g.Supersedes(s.decision.Relatives(g)); len(old) > 0 {
 			p.replaced = new(old[0].Allocated.Add(old[0].Terminating))
 		}
 	}
@@ -111,7 +111,7 @@ func (s *Starts) splitsRollout(a placement.Arrival) bool {
 	if p.replaced == nil || !a.Gang.IsSinglePod() || slices.ContainsFunc(here.staying, stays) {
 		return false
 	}
-	return slices.ContainsFunc(s.standing.Relatives(a.Gang), func(other *gang.Info) bool {
+	return slices.ContainsFunc(s.decision.Relatives(a.Gang), func(other *gang.Info) bool {
 		if other == a.Gang || other.Revision() != a.Gang.Revision() || len(other.Members) == 0 || other.Members[0].Terminating {
 			return false
 		}
@@ -149,7 +149,7 @@ func (s *Starts) savedOnOneNode(g *gang.Info, pod *snapshot.Pod, in *snapshot.No
 func (s *Starts) Succeeds(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup, more snapshot.Dollars) bool {
 	more -= snapshot.Dollars(MaxHourlyCost.roundingError())
 	// The GPUs of a running gang would be paid for nothing without its head or its submitter.
-	isNeededByGPUs := pod.Request.MilliGPU == 0 && g.Allocated.MilliGPU > 0 && s.standing.ContinuesWork(g, pod)
+	isNeededByGPUs := pod.Request.MilliGPU == 0 && g.Allocated.MilliGPU > 0 && s.decision.IsExempt(g, pod, SpentBudget)
 	if isNeededByGPUs && (more <= 0 || (amountOfNodes(in, 1).milliGPU == 0 && s.mayUse(g.Queue, in.Name))) {
 		return true
 	}
@@ -159,12 +159,12 @@ func (s *Starts) Succeeds(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGrou
 // fillsVacancy reports whether a pod replaces a lost one. It may cost as much as all the lost pods that would fit on its node, or as
 // much as the node that it has shared with other work of its queue.
 func (s *Starts) fillsVacancy(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup, more snapshot.Dollars) bool {
-	v := s.standing.Vacancy(g)
+	v := s.decision.Vacancy(g)
 	if v.Pods == 0 || in.Template == nil || (v.NodeGroup != in.Name && !s.mayUse(g.Queue, in.Name)) {
 		return false
 	}
 	open := int64(v.Pods)
-	for _, other := range s.standing.Relatives(g) {
+	for _, other := range s.decision.Relatives(g) {
 		for _, c := range s.nodes.PlacedSince(0, other.ID) {
 			if c.Pod != pod && (c.Pod.Request.MilliGPU > 0) == (pod.Request.MilliGPU > 0) {
 				open--
