@@ -18,6 +18,7 @@ type decider struct {
 	pricer   pricer
 	finder   finder
 	spot     spotFilter
+	holds    holds
 	chooser  chooser
 	reserver reserver
 	turns    turns
@@ -83,12 +84,13 @@ func (d *decider) connect() {
 		room:          map[*gang.Info][]*placement.Node{},
 	}
 	d.spot = spotFilter{decision: d.decision, rules: &d.rules, promises: &d.promises, wishes: wishes{finder: &d.finder}}
+	d.holds = holds{decision: d.decision, accounts: &d.accounts, finder: &d.finder, trials: map[*queue.Queue]int{}}
 	d.chooser = chooser{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, promises: &d.promises, pricer: &d.pricer, finder: &d.finder,
-		spot: &d.spot, held: map[*queue.Queue]*heldRoom{}, hopeless: map[*queue.Queue]int{},
+		spot: &d.spot, holds: &d.holds,
 	}
 	d.reserver = reserver{
-		decision: d.decision, rules: &d.rules, finder: &d.finder,
+		decision: d.decision, rules: &d.rules, finder: &d.finder, holds: &d.holds,
 		reserved: map[*queue.Queue]bool{},
 	}
 	d.turns = turns{

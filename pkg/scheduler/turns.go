@@ -94,7 +94,7 @@ func (tu *turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 	reservations := len(tu.plan.Reservations)
 	if result.OverBudget == nil {
 		tu.reserver.reserve(item)
-		tu.chooser.holdLimit(&result)
+		tu.chooser.holds.holdTurn(&result)
 	}
 	// A gang with equal pods would get the same result, unless a cause applies to this gang alone or nodes are now reserved for it.
 	if (result.Cause == 0 || result.Cause == facts.ReservedLimit) && len(tu.plan.Reservations) == reservations {

@@ -78,6 +78,16 @@ func (l *Settings) Excludes(group string) bool {
 	return len(l.NodeGroups) > 0 && !slices.Contains(l.NodeGroups, group)
 }
 
+// LimitsNodesOf reports whether the existing nodes of a group count against any of the limits.
+func (l *Settings) LimitsNodesOf(group string) bool {
+	for kind := range NumKinds {
+		if _, isSet := kind.OfQueue(&l.PurchaseLimits, group); isSet && kind.CountsExistingNodes() {
+			return true
+		}
+	}
+	return false
+}
+
 // ListsExcluding returns the settings whose lists keep a queue from buying the nodes of a group.
 func ListsExcluding(s *snapshot.Snapshot, queue, group string) (lists []Settings) {
 	for limits := range SettingsOf(s, s.Path(queue)) {

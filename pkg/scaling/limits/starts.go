@@ -87,13 +87,8 @@ func (s *Starts) queueOf(a placement.Arrival) string {
 func (l *Account) restrict(queue, group string) bool {
 	settings := l.SettingsAlong(l.pathOf(queue))
 	for k := range settings {
-		if settings[k].Invalid != "" || settings[k].Excludes(group) {
+		if settings[k].Invalid != "" || settings[k].Excludes(group) || settings[k].LimitsNodesOf(group) {
 			return true
-		}
-		for kind := range NumKinds {
-			if _, isSet := kind.OfQueue(&settings[k].PurchaseLimits, group); isSet && kind.CountsExistingNodes() {
-				return true
-			}
 		}
 	}
 	return len(settings) == 0
