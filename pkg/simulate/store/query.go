@@ -23,14 +23,25 @@ func ByUID[T Object](s *Store, uid types.UID) T {
 func List[T Object](s *Store) []T { return Select[T](s, nil) }
 
 // Select returns the objects of a type for which keep is true, sorted by namespace and name.
-func Select[T Object](s *Store, keep func(T) bool) []T { return sorted(tableFor[T](s).byName, keep) }
+func Select[T Object](s *Store, keep func(T) bool) []T {
+	all, kept := tableFor[T](s).list(), []T{}
+	if keep == nil {
+		kept = make([]T, 0, len(all))
+	}
+	for _, o := range all {
+		if typed, _ := o.(T); keep == nil || keep(typed) {
+			kept = append(kept, typed)
+		}
+	}
+	return kept
+}
 
 // Count returns the number of objects of a type.
 func Count[T Object](s *Store) int { return len(tableFor[T](s).byName) }
 
 // Owned returns the objects of a type that an owner controls, sorted by namespace and name. The owner need not exist.
 func Owned[T Object](s *Store, owner types.UID) []T {
-	return sorted[T](tableFor[T](s).byController[owner], nil)
+	return sorted[T](tableFor[T](s).byController[owner])
 }
 
 // CountOwned returns the number of objects that Owned would return.

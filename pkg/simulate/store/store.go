@@ -91,10 +91,9 @@ func (s *Store) replace(old, o Object) {
 		s.tables[reflect.TypeOf(o)] = t
 	}
 	if old != nil {
-		t.remove(old)
 		delete(s.byUID, old.GetUID())
 	}
-	t.add(o)
+	t.put(o)
 	if o.GetUID() != "" {
 		s.byUID[o.GetUID()] = o
 	}
@@ -118,7 +117,7 @@ func (s *Store) Objects() []Object {
 	})
 	all := make([]Object, 0, len(s.byUID))
 	for _, t := range append(order, pods) {
-		all = append(all, sorted[Object](s.table(t).byName, nil)...)
+		all = append(all, s.table(t).list()...)
 	}
 	return all
 }

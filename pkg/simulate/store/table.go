@@ -2,8 +2,10 @@ package store
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -15,6 +17,8 @@ type table struct {
 	byName       index
 	byController map[types.UID]index
 	terminating  index
+	// inOrder is nil until the table is first listed, and is kept sorted from then on. A simulation lists far more often than it writes.
+	inOrder []Object
 }
 
 type index map[key]Object
@@ -34,6 +38,10 @@ func keyOf(o Object) key {
 	return k
 }
 
+func (a key) compare(b key) int {
+	return cmp.Or(strings.Compare(a.namespace, b.namespace), strings.Compare(a.name, b.name), strings.Compare(a.groupKind, b.groupKind))
+}
+
 func newTable() *table {
 	return &table{byName: index{}, byController: map[types.UID]index{}, terminating: index{}}
 }
@@ -43,8 +51,29 @@ var noObjects = &table{}
 
 func (s *Store) table(t reflect.Type) *table { return cmp.Or(s.tables[t], noObjects) }
 
-func (t *table) add(o Object) {
+// list returns the objects by namespace and name. The slice is valid until the next change.
+func (t *table) list() []Object {
+	if t.inOrder == nil && len(t.byName) > 0 {
+		t.inOrder = sorted[Object](t.byName)
+	}
+	return t.inOrder
+}
+
+func (t *table) position(k key) int {
+	at, _ := slices.BinarySearchFunc(t.inOrder, k, func(o Object, k key) int { return keyOf(o).compare(k) })
+	return at
+}
+
+// put adds an object, or replaces the one with its name.
+func (t *table) put(o Object) {
 	k := keyOf(o)
+	if old := t.byName[k]; old != nil {
+		if t.unindex(old); t.inOrder != nil {
+			t.inOrder[t.position(k)] = o
+		}
+	} else if t.inOrder != nil {
+		t.inOrder = slices.Insert(t.inOrder, t.position(k), o)
+	}
 	t.byName[k] = o
 	if o.GetDeletionTimestamp() != nil {
 		t.terminating[k] = o
@@ -58,6 +87,13 @@ func (t *table) add(o Object) {
 }
 
 func (t *table) remove(o Object) {
+	if t.unindex(o); t.inOrder != nil {
+		at := t.position(keyOf(o))
+		t.inOrder = slices.Delete(t.inOrder, at, at+1)
+	}
+}
+
+func (t *table) unindex(o Object) {
 	k := keyOf(o)
 	delete(t.byName, k)
 	delete(t.terminating, k)
@@ -69,17 +105,10 @@ func (t *table) remove(o Object) {
 	}
 }
 
-// sorted returns the objects for which keep is true, sorted by namespace and name. If keep is nil, it returns all objects.
-func sorted[T Object](objects index, keep func(T) bool) []T {
-	var keys []key
-	for k, o := range objects {
-		if typed, _ := o.(T); keep == nil || keep(typed) {
-			keys = append(keys, k)
-		}
-	}
-	slices.SortFunc(keys, func(a, b key) int {
-		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.name, b.name), cmp.Compare(a.groupKind, b.groupKind))
-	})
+// sorted returns the objects by namespace and name.
+func sorted[T Object](objects index) []T {
+	keys := slices.AppendSeq(make([]key, 0, len(objects)), maps.Keys(objects))
+	slices.SortFunc(keys, key.compare)
 	list := make([]T, len(keys))
 	for i, k := range keys {
 		list[i], _ = objects[k].(T)
