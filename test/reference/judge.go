@@ -31,7 +31,7 @@ const (
 	FairPrice Property = "fair price" // No permitted purchase is much cheaper.
 	InTurn    Property = "in turn"    // Priorities and reservations are not overtaken.
 
-	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a budget or a scaling limit forbids.
+	WithinBudget      Property = "within budget"                // Nothing starts or is bought that a budget forbids.
 	OnlyIdleReclaimed Property = "only idle GPUs are reclaimed" // An idle policy never stops a gang that is working.
 
 	HarmlessSlips Property = "slips are harmless" // A change to a Queue or PriorityClass stops nothing by itself.
@@ -191,10 +191,7 @@ func (j *Judge) CheckPlan(p *plan.Plan) error {
 		return err
 	}
 	d := newDecision(c, p)
-	d.checkScalingLimits()
-	if j.Only != BeyondScalingLimit {
-		j.checkDecision(d)
-	}
+	j.checkDecision(d)
 	return nil
 }
 

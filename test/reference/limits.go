@@ -201,7 +201,7 @@ func (c *cluster) exceeds(l scalingLimit, kept []*node, all placement) bool {
 			used += a.pod.needs.gpu
 		}
 		if !c.isHopeful {
-			used = int64(math.Ceil(c.shareOf(l, n, all, false) * float64(n.capacity.gpu)))
+			used = int64(math.Ceil(c.shareOf(l, n, all) * float64(n.capacity.gpu)))
 		}
 		// A node that is empty at the time of the purchase stays charged in full, unless one of its GPUs gets work.
 		if !slices.ContainsFunc(work, func(a assignment) bool { return a.pod.node != nil || a.pod.needs.gpu > 0 }) {

@@ -35,7 +35,7 @@ func TestReferenceComparesEmptyNodesWithNewOnes(t *testing.T) {
 
 func TestReplacementMayOnlyRestoreWhatItsQueueHad(t *testing.T) {
 	const header = "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"
-	for count, want := range map[int]string{1: "<nil>", 2: "queue a has 3 bought GPUs of at most 1"} {
+	for count, want := range map[int]string{1: "<nil>", 2: "after the purchase for web-1-1, queue a has 3 bought GPUs of at most 1"} {
 		s := story(t, twoSizes+"queues: {a: {scaling: {maxGPUs: 2}}}",
 			cloudWithTwoSizes+"deployments: [{name: web, queue: a, replicas: 2, gpus: 1}]",
 			header+twoSizes+"queues: {a: {scaling: {maxGPUs: 1}}}", "pass 10m\nconfigure later\nrun\nnode-gone small-01\ndecide")

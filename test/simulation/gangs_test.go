@@ -18,7 +18,6 @@ import (
 type gang struct {
 	uid            types.UID
 	name, queue    string
-	workload       string         // See workloadOf.
 	nonPreemptible bool           // its priority class does not allow preemption; it must stay within the quota
 	rank           int            // This orders the priority classes.
 	suspended      bool           // suspended by its user
@@ -57,7 +56,7 @@ func (w *world) gangs() []*gang {
 	byOwner := map[types.UID]*gang{}
 	for _, rc := range w.clusters.list() {
 		g := &gang{
-			uid: rc.UID, name: rc.Name, workload: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc), rank: rankOf(rc),
+			uid: rc.UID, name: rc.Name, queue: queueOf(rc), nonPreemptible: nonPreemptible(rc), rank: rankOf(rc),
 			suspended: ray.Suspended(rc) && rc.Annotations[v1alpha1.SuspensionAnnotation] == "",
 			min:       map[string]int{}, bound: map[string]int{},
 		}
@@ -87,7 +86,7 @@ func (w *world) gangs() []*gang {
 			g = byOwner[ref.UID]
 		} else if queueOf(p) != "" && !terminated(p) {
 			g = &gang{
-				uid: p.UID, name: p.Name, workload: workloadOf(p), queue: queueOf(p), nonPreemptible: nonPreemptible(p), rank: rankOf(p),
+				uid: p.UID, name: p.Name, queue: queueOf(p), nonPreemptible: nonPreemptible(p), rank: rankOf(p),
 				min: map[string]int{"": 1}, bound: map[string]int{},
 			}
 			g.gpus = w.podGPUs.of(p, gpusOf)
@@ -119,14 +118,6 @@ func (w *world) gangOf(uid types.UID) *gang {
 const gangLabel = "ray.io/cluster"
 
 func gangNameOf(p *corev1.Pod) string { return p.Labels[gangLabel] }
-
-// workloadOf returns a name that a pod shares with its replacement. Each replica of a Deployment is a gang with a name of its own.
-func workloadOf(p *corev1.Pod) string {
-	if ref := metav1.GetControllerOfNoCopy(p); ref != nil {
-		return ref.Name
-	}
-	return p.Name
-}
 
 // hasBudget reports whether a PodDisruptionBudget protects a gang.
 func (w *world) hasBudget(gang string) bool { return w.budgets.get("ml/"+gang) != nil }

@@ -13,7 +13,6 @@ import (
 
 // checkBind checks the node and the queue of a pod that was just bound.
 func (w *world) checkBind(p *corev1.Pod) {
-	w.lostGPUs[workloadOf(p)] = max(0, w.lostGPUs[workloadOf(p)]-gpusOf(p))
 	for _, g := range w.gangs() { // it may lose a pod before the next check of durations
 		w.wasComplete[g.uid] = w.wasComplete[g.uid] || g.isComplete()
 	}
@@ -39,9 +38,6 @@ func (w *world) checkBind(p *corev1.Pod) {
 	}
 	for _, q := range w.queueAndAncestors(queueOf(p)) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
-		if used := w.use(q, "", false); gpu.Limit >= 0 && float64(used) > gpu.Limit*1000 {
-			w.violation("binding %s puts queue %s over its limit: %d of %g", p.Name, q, used, gpu.Limit)
-		}
 		if used := w.use(q, "", true); nonPreemptible(p) && gpu.Quota >= 0 && float64(used) > gpu.Quota*1000 {
 			w.violation("binding %s puts non-preemptible pods of queue %s over its quota: %d of %g",
 				p.Name, q, used, gpu.Quota)

@@ -76,10 +76,12 @@ func (a podAPI) Bind(ctx context.Context, b *corev1.Binding, options metav1.Crea
 		case len(options.DryRun) > 0:
 			return nil
 		}
-		p = w.pods.edit(p, func(p *corev1.Pod) {
-			if setRunning(p, b.Target.Name, b.Annotations); w.isReplica(p) {
-				setReady(p, corev1.ConditionFalse)
-			}
+		w.judged(queueOf(p), func() {
+			p = w.pods.edit(p, func(p *corev1.Pod) {
+				if setRunning(p, b.Target.Name, b.Annotations); w.isReplica(p) {
+					setReady(p, corev1.ConditionFalse)
+				}
+			})
 		})
 		w.logLocked("bound %s to %s", p.Name, p.Spec.NodeName)
 		w.checkBind(p)

@@ -29,7 +29,6 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		w.checkSuccessor(r)
 		return
 	}
-	w.checkPurchaseLimits(r)
 	if r.Spec.Gang.KeepsWarm() {
 		return
 	}
@@ -97,99 +96,6 @@ func (w *world) checkOverLimit() {
 	w.overLimit = slices.DeleteFunc(w.overLimit, func(d limitViolation) bool { return time.Since(d.at) > moment })
 }
 
-// checkPurchaseLimits checks a purchase against the limits of its queue and the ancestors. Limits apply when nodes are
-// bought: pods may use idle nodes beyond them.
-func (w *world) checkPurchaseLimits(next *v1alpha1.CapacityRequest) {
-	if w.replacesLostPods(next) {
-		return
-	}
-	for _, q := range w.queueAndAncestors(next.Spec.Queue) {
-		if q != next.Spec.Queue && time.Since(w.parentChanged) < watchLag {
-			continue // the manager may not know yet which queues are below it
-		}
-		if s := w.config.Queues[q].Scaling; s != nil {
-			w.checkQueuePurchaseLimits(q, s, next)
-		}
-	}
-}
-
-// replacesLostPods reports whether a workload buys no more GPUs than it has lost. The limits of its queue do not apply then.
-func (w *world) replacesLostPods(next *v1alpha1.CapacityRequest) bool {
-	g := w.gangOf(next.Spec.Gang.UID)
-	if g == nil || w.lostGPUs[g.workload] == 0 {
-		return false
-	}
-	var bought int64
-	for _, other := range w.gangs() {
-		if other.uid == g.uid || (other.workload == g.workload && other.boundPods == 0) {
-			pending, _ := w.pendingCapacity(other)
-			bought += pending
-		}
-	}
-	for _, n := range next.Spec.Nodes {
-		bought += int64(n.Count) * w.groups[n.NodeGroup].shape.GPUs * 1000
-	}
-	return bought <= w.lostGPUs[g.workload]
-}
-
-// purchases are the nodes bought for a queue.
-type purchases struct {
-	gpus  int64
-	cost  float64
-	nodes map[string]int32
-}
-
-func (a *purchases) add(g *group, n int32) {
-	a.gpus += int64(n) * g.shape.GPUs
-	a.cost += float64(n) * g.price
-	a.nodes[g.name] += n
-}
-
-func (w *world) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling, next *v1alpha1.CapacityRequest) {
-	a := purchases{nodes: map[string]int32{}}
-	for _, n := range next.Spec.Nodes {
-		a.add(w.groups[n.NodeGroup], n.Count)
-	}
-	buysGPUs := a.gpus > 0
-	reserved := map[string]bool{} // reserved nodes, which are counted already
-	for _, r := range w.requests.list() {
-		if !isOpen(r) || r.Spec.Gang.ReplacesNode() {
-			continue
-		}
-		for _, n := range r.Spec.Nodes {
-			g := w.groups[n.NodeGroup]
-			if !w.isBelow(r.Spec.Queue, queue) {
-				continue
-			}
-			a.add(g, n.Count)
-			for _, i := range g.instances {
-				reserved[i.node] = reserved[i.node] || i.token == n.ClientToken
-			}
-		}
-	}
-	for _, p := range w.pods.list() {
-		g, n := w.groupOf(p.Spec.NodeName)
-		// A pod of kube-scheduler counts for a queue only through its RayCluster, which may have been deleted.
-		isOrphan := p.Spec.SchedulerName == corev1.DefaultSchedulerName && w.hasLostOwner(p)
-		if g != nil && !terminated(p) && !isOrphan && !w.isReplacedBy(p, next) && w.isBelow(queueOf(p), queue) && !reserved[n.Name] {
-			a.gpus += gpusOf(p) / 1000
-			a.cost += g.price * share(p, n)
-		}
-	}
-	if s.MaxGPUs != nil && buysGPUs && a.gpus > int64(*s.MaxGPUs) {
-		w.violation("queue %s has %d bought GPUs of at most %d", queue, a.gpus, *s.MaxGPUs)
-	}
-	if s.MaxHourlyCost != nil && int64(a.cost*1e6) > s.MaxHourlyCost.Micros()+1e4 { // shares are rounded
-		w.violation("queue %s costs $%g of at most %s", queue, a.cost, s.MaxHourlyCost)
-	}
-	for name, most := range s.MaxNodes {
-		bought := slices.ContainsFunc(next.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == name })
-		if bought && a.nodes[name] > most {
-			w.violation("queue %s has bought %d nodes of %s of at most %d", queue, a.nodes[name], name, most)
-		}
-	}
-}
-
 // groupOf returns the node group of a node, and the node; nil if it is in none.
 func (w *world) groupOf(node string) (*group, *corev1.Node) {
 	n := w.nodes.get("/" + node)
@@ -202,18 +108,6 @@ func (w *world) groupOf(node string) (*group, *corev1.Node) {
 		}
 	}
 	return nil, nil
-}
-
-// share returns the fraction of a node that a pod uses. It is measured by GPUs or, for a pod without GPUs, by the
-// scarcest other resource.
-func share(p *corev1.Pod, n *corev1.Node) float64 {
-	requests := fit.Requests(p)
-	allocatable, _ := fit.Allocatable(n)
-	if allocatable.MilliGPU > 0 {
-		return float64(requests.MilliGPU) / float64(allocatable.MilliGPU)
-	}
-	return max(float64(requests.MilliCPU)/float64(allocatable.MilliCPU),
-		float64(requests.Memory)/float64(allocatable.Memory))
 }
 
 // checkLaunch checks the limits of the cluster and of node groups after a launch by the manager.

@@ -32,11 +32,13 @@ func (o objects) Create(ctx context.Context, object client.Object, _ ...client.C
 			return apierrors.NewAlreadyExists(anything, r.Name)
 		}
 		w.checkRequest(r)
-		w.requests.put(r)
+		w.judged(r.Spec.Queue, func() {
+			w.requests.put(r)
+			w.requests.byKey[key(r)] = r.DeepCopy() // the caller may change its copy
+		})
 		for _, n := range r.Spec.Nodes {
 			w.clientTokens[key(r)] = append(w.clientTokens[key(r)], n.ClientToken)
 		}
-		w.requests.byKey[key(r)] = r.DeepCopy() // the caller may change its copy
 		w.logLocked("created %s: attempt %d for %s", r.Name, r.Spec.Attempt, r.Spec.Gang.Name)
 		return nil
 	}))

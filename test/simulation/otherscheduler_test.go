@@ -8,7 +8,6 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
@@ -53,12 +52,6 @@ func (w *world) bindAsOtherScheduler(rc *rayv1.RayCluster, p *corev1.Pod) {
 		w.logLocked("kube-scheduler has bound %s to %s", p.Name, n.Name)
 		return
 	}
-}
-
-// hasLostOwner reports whether the RayCluster of a pod is gone.
-func (w *world) hasLostOwner(p *corev1.Pod) bool {
-	owner := metav1.GetControllerOfNoCopy(p)
-	return owner != nil && w.gangOf(owner.UID) == nil
 }
 
 // leastGPUsAfterPurchase returns the thousandths of GPUs that a gang must be allowed to use if nodes are bought for it. That is its minimum,

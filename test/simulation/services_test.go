@@ -73,11 +73,6 @@ func (w *world) isReplica(p *corev1.Pod) bool {
 	return slices.ContainsFunc(w.services, func(s *service) bool { return strings.HasPrefix(p.Name, s.name+"-") }) && gpusOf(p) > 0
 }
 
-// isReplacedBy reports whether a pod is a terminating replica of the service for which nodes are requested. Its successor counts instead.
-func (w *world) isReplacedBy(p *corev1.Pod, r *v1alpha1.CapacityRequest) bool {
-	return p.DeletionTimestamp != nil && w.isReplica(p) && strings.HasPrefix(r.Spec.Gang.Name, metav1.GetControllerOf(p).Name)
-}
-
 func isReadyCondition(c corev1.PodCondition) bool { return c.Type == corev1.PodReady }
 
 func isReady(p *corev1.Pod) bool {

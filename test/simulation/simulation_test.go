@@ -134,6 +134,7 @@ func (s *simulation) run(t *testing.T) {
 			w.reconcile()
 			w.probeReplicas()
 			w.checkServices()
+			w.showJudge()
 			w.checkDurations(w.uptime())
 			if at >= s.end && !w.faultsEnded {
 				w.logLocked("faults end")

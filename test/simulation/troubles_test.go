@@ -39,9 +39,6 @@ func (h *eventSource) hangPod() {
 }
 
 func (h *eventSource) hang(p *corev1.Pod) {
-	if p.Spec.NodeName != "" && !h.w.hanging[p.UID] {
-		h.w.lostGPUs[workloadOf(p)] += gpusOf(p)
-	}
 	h.w.hanging[p.UID] = true
 	h.w.deletePod(p)
 	h.w.logLocked("%s is deleted, and hangs", p.Name)

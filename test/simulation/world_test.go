@@ -21,6 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/test/fakes/fakekuberay"
+	"github.com/capmgr/capmgr/test/judge"
 )
 
 // world has the objects of the API server and the state of the cloud provider.
@@ -89,11 +90,11 @@ type world struct {
 	overLimit    []limitViolation
 	repeated     []repeatedPurchase
 	sharedNodes  map[string]sharedNodes // by request
-	lostGPUs     map[string]int64       // These are the thousandths that each workload has lost with nodes, and not yet got back.
-	lastEviction map[string]time.Time   // when pods of a queue were last evicted
-	gaveWay      map[string]time.Time   // This has when a plan last let an instance give way to waiting work.
-	evictions    map[types.UID]int      // by gang
-	launches     []time.Time            // when the manager launched instances
+	judge        judge.Limits
+	lastEviction map[string]time.Time // when pods of a queue were last evicted
+	gaveWay      map[string]time.Time // This has when a plan last let an instance give way to waiting work.
+	evictions    map[types.UID]int    // by gang
+	launches     []time.Time          // when the manager launched instances
 
 	occupied map[string]bool    // nodes with pods
 	calls    map[string]repeats // calls counts the manager's calls by object and verb.
@@ -109,7 +110,7 @@ type world struct {
 
 	// Values that depend only on objects are recomputed when the objects change. These fields hold the value of changes
 	// at the last computation.
-	reconciledAt, occupiedAt uint64
+	reconciledAt, occupiedAt, judgedAt uint64
 
 	boundByOthers []types.UID // These RayClusters have had a pod that kube-scheduler bound.
 	racers        []types.UID // Another scheduler has bound these pods to a place that capmgr took at the same time.
@@ -124,7 +125,7 @@ func emptyWorld(d *faultSource) *world {
 		unusedFor:   map[string]time.Duration{},
 		drainingFor: map[string]time.Duration{}, wasComplete: map[types.UID]bool{},
 		lastEviction: map[string]time.Time{}, gaveWay: map[string]time.Time{}, sharedNodes: map[string]sharedNodes{},
-		lostGPUs:  map[string]int64{},
+		judge:     judge.Limits{IsDelayed: true},
 		evictions: map[types.UID]int{}, calls: map[string]repeats{}, ledger: ledger.MemoryStore{}, bill: []float64{0}}
 	w.pods, w.nodes, w.queues =
 		newStore[*corev1.Pod](w, "pod"), newStore[*corev1.Node](w, "node"), newStore[*queuev2.Queue](w, "queue")
@@ -199,9 +200,6 @@ const podGrace = 10 * time.Second
 func (w *world) collectGarbage() {
 	for _, p := range w.pods.list() {
 		deleted := p.Spec.NodeName != "" && w.nodes.get("/"+p.Spec.NodeName) == nil
-		if deleted && !w.hanging[p.UID] { // A pod that hangs has been counted already.
-			w.lostGPUs[workloadOf(p)] += gpusOf(p)
-		}
 		if deleted || p.DeletionTimestamp != nil &&
 			time.Since(p.DeletionTimestamp.Time) > podGrace && !w.hanging[p.UID] {
 			w.pods.drop(p)

@@ -29,18 +29,22 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// The invariants use only the objects of the cluster, and no code of the packages that make decisions.
+// The invariants compare a plan with the objects of the cluster. They use no code of the packages that make decisions.
 
 // checkNodes returns an error for each node whose pods request more than its allocatable resources, and for each shared
 // GPU with too many pods.
 func (w *objects) checkNodes() error {
 	var errs []error
+	podsOn := map[string][]*corev1.Pod{}
+	for _, p := range w.pods {
+		podsOn[p.Spec.NodeName] = append(podsOn[p.Spec.NodeName], p)
+	}
 	for _, n := range w.Nodes() {
 		n = w.withDevices(n)
 		if report := w.gpuNodes[n.Name]; report != nil { // Pods keep a GPU that becomes unhealthy, so all reported GPUs count.
 			n = dra.WithGPUs(n, int64(len(report.GPUs)))
 		}
-		errs = append(errs, CheckNode(n, w.Pods()))
+		errs = append(errs, CheckNode(n, podsOn[n.Name]))
 	}
 	errs = append(errs, w.checkSharedGPUs())
 	return errors.Join(errs...)
@@ -190,10 +194,21 @@ func (w *objects) hasToLeave(p *corev1.Pod) bool {
 	return n != nil && (n.DeletionTimestamp != nil || slices.ContainsFunc(n.Spec.Taints, isInterruption)) || w.lostHolder[p.UID]
 }
 
-// replacesNodes reports whether an eviction only moves pods, for no other gang, to nodes that already exist.
-func (w *objects) replacesNodes(e plan.Evict) bool {
-	isMissing := func(at snapshot.Place) bool { return w.Node(at.Node.Name) == nil }
-	return e.Relocates && e.Beneficiary.UID == "" && len(e.Destinations) == len(e.Pods) && !slices.ContainsFunc(e.Destinations, isMissing)
+// movesWorkers reports whether an eviction leaves the head alone, and sends workers to other nodes that already exist, for no other gang.
+func (w *objects) movesWorkers(e plan.Evict) bool {
+	var left []string
+	for _, ref := range e.Pods {
+		if p := w.pods[types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}]; p != nil {
+			if p.Labels[ray.GroupLabel] == ray.HeadGroup {
+				return false
+			}
+			left = append(left, p.Spec.NodeName)
+		}
+	}
+	isWrong := func(at snapshot.Place) bool {
+		return w.Node(at.Node.Name) == nil || slices.Contains(left, at.Node.Name)
+	}
+	return e.Beneficiary.UID == "" && len(e.Destinations) == len(e.Pods) && !slices.ContainsFunc(e.Destinations, isWrong)
 }
 
 // checkEviction checks that an eviction is for another gang, and that the gang keeps its minimum or is evicted
@@ -237,44 +252,9 @@ func (w *objects) checkEviction(e plan.Evict) error {
 		case e.Whole && left > 0:
 			errs = append(errs, fmt.Errorf("%s is evicted completely, but %d pods of group %s remain",
 				e.Gang, left, g.Name))
-		case !e.Whole && deleted > 0 && left < g.Min && !w.replacesNodes(e):
+		case !e.Whole && deleted > 0 && left < g.Min && !w.movesWorkers(e):
 			errs = append(errs, fmt.Errorf("%s keeps %d of %d pods of group %s and is not evicted completely",
 				e.Gang, left, g.Min, g.Name))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// checkLimits checks the limits of the queue and its ancestors for the resources that the bound pods request.
-func (w *objects) checkLimits(b plan.Bind) error {
-	var requested snapshot.Resources
-	for _, a := range b.Assignments {
-		requested = requested.Add(w.usageOf(w.pods[types.NamespacedName{Namespace: a.Namespace, Name: a.Pod}]))
-	}
-	var errs []error
-	for _, q := range w.queueAndAncestors(b.Queue) {
-		var used snapshot.Resources
-		for _, p := range w.pods {
-			if p.Spec.NodeName != "" && !terminated(p) && p.DeletionTimestamp == nil &&
-				slices.Contains(w.queueAndAncestors(w.queueOf(p)), q) {
-				used = used.Add(w.usageOf(p))
-			}
-		}
-		r := w.queues[q].Spec.Resources
-		for _, dim := range []struct {
-			name            string
-			used, requested int64
-			limit           float64
-			unit            float64
-		}{
-			{"GPU", used.MilliGPU, requested.MilliGPU, r.GPU.Limit, 1000},
-			{"CPU", used.MilliCPU, requested.MilliCPU, r.CPU.Limit, 1},
-			{"memory", used.Memory, requested.Memory, r.Memory.Limit, 1e6},
-		} {
-			if dim.limit >= 0 && dim.requested > 0 && float64(dim.used) > dim.limit*dim.unit {
-				errs = append(errs, fmt.Errorf("binding %s puts queue %s over its %s limit: %d of %g",
-					b.Gang, q, dim.name, dim.used, dim.limit*dim.unit))
-			}
 		}
 	}
 	return errors.Join(errs...)
@@ -338,84 +318,6 @@ func (w *objects) provisionTimedOut(g *simulate.Group, i *simulate.Instance) boo
 		}
 	}
 	return true
-}
-
-// checkPurchaseLimits checks the purchase limits of the node groups, the cluster, and the queues that are charged for a purchase. Other
-// queues may be over their limits, because others have left their nodes.
-func (w *objects) checkPurchaseLimits(buyer string, e exemption) error {
-	var errs []error
-	total, cost := 0, int64(0)
-	for _, c := range w.Config.NodeGroups {
-		g := w.Groups[c.Name]
-		n := len(g.Instances) + w.requestedExternally(c.Name)
-		if n > int(*c.MaxNodes) || n > g.Max {
-			errs = append(errs, fmt.Errorf("node group %s has %d instances, more than its maximum", c.Name, n))
-		}
-		total += n
-		cost += int64(n-reservedInstances(g, "")) * w.price(c.Name)
-	}
-	l := w.Config.Limits
-	if l.MaxNodes != nil && total > int(*l.MaxNodes) {
-		errs = append(errs, fmt.Errorf("the cluster has %d bought nodes of at most %d", total, *l.MaxNodes))
-	}
-	if l.MaxHourlyCost != nil && cost > l.MaxHourlyCost.Micros() {
-		errs = append(errs, fmt.Errorf("the cluster costs %d micro-dollars per hour of at most %d",
-			cost, l.MaxHourlyCost.Micros()))
-	}
-	for _, name := range w.queueAndAncestors(buyer) {
-		if s := w.Config.Queues[name].Scaling; s != nil {
-			errs = append(errs, w.checkQueuePurchaseLimits(name, s, e))
-		}
-	}
-	return errors.Join(errs...)
-}
-
-// checkQueuePurchaseLimits checks the purchase limits of one queue. It counts the nodes of the queue's open CapacityRequests, and the GPUs
-// that its pods use on other managed nodes.
-func (w *objects) checkQueuePurchaseLimits(queue string, s *v1alpha1.Scaling, e exemption) error {
-	gpus, cost, reserved := int64(0), int64(0), map[string]bool{}
-	for _, r := range w.OpenRequests() {
-		mine := slices.Contains(w.queueAndAncestors(r.Spec.Queue), queue)
-		for _, n := range r.Spec.Nodes {
-			if mine {
-				gpus += int64(n.Count) * w.Groups[n.NodeGroup].Shape.GPUs
-				cost += int64(int(n.Count)-reservedInstances(w.Groups[n.NodeGroup], r.Namespace+"/"+r.Name)) * w.price(
-					n.NodeGroup)
-			}
-		}
-		for _, st := range r.Status.Nodes {
-			for _, id := range st.Instances {
-				reserved[w.nodeOf(st.NodeGroup, id)] = true
-			}
-		}
-	}
-	// A queue may exceed maxGPUs on nodes that it has not bought, such as warm ones. That does not keep it from buying nodes without GPUs.
-	buysGPUs := gpus > 0
-	for _, p := range w.pods {
-		g := w.GroupOf(p.Spec.NodeName)
-		if buysGPUs && g != nil && !terminated(p) && !reserved[p.Spec.NodeName] && !e.leaving[p.UID] &&
-			slices.Contains(w.queueAndAncestors(w.queueOf(p)), queue) {
-			gpus += w.usageOf(p).MilliGPU / 1000
-		}
-	}
-	var errs []error
-	if s.MaxGPUs != nil && gpus > max(int64(*s.MaxGPUs), e.upTo[queue].gpus) {
-		errs = append(errs, fmt.Errorf("queue %s has %d bought GPUs of at most %d", queue, gpus, *s.MaxGPUs))
-	}
-	if s.MaxHourlyCost != nil && cost > max(s.MaxHourlyCost.Micros(), e.upTo[queue].cost) {
-		errs = append(errs, fmt.Errorf("nodes of queue %s cost %d micro-dollars per hour of at most %d",
-			queue, cost, s.MaxHourlyCost.Micros()))
-	}
-	return errors.Join(errs...)
-}
-
-func (w *objects) price(group string) int64 {
-	for _, c := range w.Config.NodeGroups {
-		if c.Name == group && c.HourlyPrice != nil {
-			return c.HourlyPrice.Micros()
-		}
-	}
-	return int64(w.Groups[group].PricePerHour*1e6 + 0.5)
 }
 
 // owns reports whether a pod belongs to the gang of a CapacityRequest.
@@ -547,17 +449,6 @@ func (w *objects) checkSharedGPUs() error {
 		}
 	}
 	return errors.Join(errs...)
-}
-
-// reservedInstances returns how many instances were launched in a reservation for a CapacityRequest. If request is empty, it counts the
-// instances of all requests.
-func reservedInstances(g *simulate.Group, request string) (n int) {
-	for _, i := range g.Instances {
-		if i.Reservation != "" && (request == "" || i.CapacityRequest == request) {
-			n++
-		}
-	}
-	return n
 }
 
 func terminated(p *corev1.Pod) bool {

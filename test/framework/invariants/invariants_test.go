@@ -133,7 +133,7 @@ func TestInvariants(t *testing.T) {
 		"limit of the queue": {func(w *World) []plan.Step {
 			_ = w.LimitQueue("q", "gpus", 1)
 			return []plan.Step{w.bindAll()}
-		}, "puts queue q over its GPU limit"},
+		}, "queue q has 2 GPUs of at most 1"},
 		"maximum of the node group": {func(w *World) []plan.Step {
 			purchase := plan.RequestedNodes{Group: "g5", Count: 1, Token: "t"}
 			return []plan.Step{
@@ -141,7 +141,7 @@ func TestInvariants(t *testing.T) {
 					Gang: w.rayCluster(), Queue: "q", Request: "r", Purchases: []plan.RequestedNodes{purchase},
 				},
 			}
-		}, "node group g5 has 4 instances, more than its maximum"},
+		}, "the cluster has 4 nodes in g5 of at most 3"},
 		"purchase limit of the queue": {func(w *World) []plan.Step {
 			purchase := plan.RequestedNodes{Group: "g5", Count: 2, Token: "t"}
 			return []plan.Step{

@@ -89,28 +89,6 @@ func (w *objects) ownerQueue(o metav1.Object) string {
 	return cmp.Or(w.ownerQueue(w.owners[ref.UID]), ray.Queue(w.owners[ref.UID].GetLabels()))
 }
 
-// requestedExternally returns how many nodes an external autoscaler was asked for and has not added.
-func (w *objects) requestedExternally(group string) (n int) {
-	if !slices.ContainsFunc(w.Config.NodeGroups, func(g v1alpha1.NodeGroup) bool {
-		return g.Name == group && g.External()
-	}) {
-		return 0
-	}
-	for _, r := range w.OpenRequests() {
-		for _, part := range r.Spec.Nodes {
-			if part.NodeGroup == group {
-				n += int(part.Count)
-			}
-		}
-		for _, st := range r.Status.Nodes {
-			if st.NodeGroup == group {
-				n -= len(st.Instances)
-			}
-		}
-	}
-	return n
-}
-
 // isOfSuspendedJob reports whether a pod only waits for the garbage collector, because its RayJob has been suspended.
 func (w *objects) isOfSuspendedJob(p *corev1.Pod) bool {
 	for _, owner := range w.owners {

@@ -16,6 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/test/judge"
 )
 
 // World is a simulated cluster whose Apply checks the invariants.
@@ -27,8 +28,11 @@ type World struct {
 	// lostHolder has the pods that were sharing a GPU when DeleteGPUHolders deleted its holder.
 	lostHolder map[types.UID]bool
 
-	// mostUsed has the most that the nodes of each queue with scaling limits have amounted to.
-	mostUsed map[string]nodeUse
+	// Judge sees the cluster before and after each plan. By default, it checks the limits.
+	Judge interface {
+		Note(judge.Cluster)
+		Check(judge.Cluster) []judge.Violation
+	}
 
 	// lastPlan is the latest plan, which was made for lastObjects and lastGroups.
 	lastPlan    *plan.Plan
@@ -38,7 +42,7 @@ type World struct {
 
 // Check returns a World that checks the plans for a simulated cluster.
 func Check(w *simulate.World) *World {
-	return &World{World: w, Evictions: map[string]int{}, lostHolder: map[types.UID]bool{}, mostUsed: map[string]nodeUse{}}
+	return &World{World: w, Evictions: map[string]int{}, lostHolder: map[types.UID]bool{}, Judge: &judge.Limits{}}
 }
 
 // Decide returns the plan for the current state.
@@ -52,13 +56,19 @@ func (w *World) Decide() *plan.Plan {
 func (w *World) Apply(p *plan.Plan) error {
 	var errs []error
 	current := p == w.lastPlan && slices.Equal(w.Objects.Objects(), w.lastObjects) && reflect.DeepEqual(w.ListedGroups(), w.lastGroups)
+	seen := w.list()
+	w.Judge.Note(seen.visible())
 	if current {
-		errs = append(errs, w.list().checkQueueUsage(p))
+		errs = append(errs, seen.checkQueueUsage(p))
 	}
 	errs = append(errs, w.ApplyWith(p, w.applyStep))
-	after := w.list()
-	errs = append(errs, after.checkNodes())
-	after.noteUse(w.mostUsed)
+	if len(p.Steps) > 0 {
+		seen = w.list()
+		for _, v := range w.Judge.Check(seen.visible()) {
+			errs = append(errs, v)
+		}
+	}
+	errs = append(errs, seen.checkNodes())
 	if current && slices.ContainsFunc(w.Skipped(), func(s string) bool { return strings.HasPrefix(s, "skipped") && !isOfSuspendedJob(s, p) }) {
 		errs = append(errs, fmt.Errorf("steps of a current plan were skipped: %v", w.Skipped()))
 	}
@@ -82,14 +92,11 @@ func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
 	err := w.ApplyStep(p, step)
 	skipped = len(w.Skipped()) - skipped
 	switch s := step.(type) {
-	case plan.CreateCapacityRequest:
-		violation = w.list().checkPurchaseLimits(s.Queue, w.exemptionOf(s))
 	case plan.Bind:
 		if skipped > 0 {
 			return err
 		}
-		after := w.list()
-		violation = errors.Join(violation, after.checkGang(s), after.checkLimits(s))
+		violation = errors.Join(violation, w.list().checkGang(s))
 	case plan.Evict:
 		if skipped < len(s.Pods) {
 			w.Evictions[s.Gang.String()]++

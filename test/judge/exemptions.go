@@ -1,0 +1,153 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// This file has the exceptions that the manual makes to the limits of a queue.
+
+// keptFor is how long a place is kept after its pods are gone.
+const keptFor = 30 * time.Minute
+
+// loss is a pod that has stopped.
+type loss struct {
+	*pod
+	// from is the last view in which it ran.
+	from                   *view
+	goneAt                 time.Time
+	isByCapmgr, isReplaced bool
+}
+
+func (l *loss) isReplaceableBy(p *pod) bool {
+	return !l.isReplaced && p.belongsTo(l.workload.GetUID()) && (p.MilliGPU > 0) == (l.MilliGPU > 0)
+}
+
+// forgetLosses lets each new pod replace a lost one, and drops the losses for which no successor was created in time.
+func (j *Limits) forgetLosses() {
+	for _, p := range only(j.now.pods, func(p *pod) bool { return p.isNew }) {
+		if k := slices.IndexFunc(j.losses, func(l *loss) bool { return l.isReplaceableBy(p) }); k >= 0 {
+			j.losses[k].isReplaced = true
+		}
+	}
+	j.losses = slices.DeleteFunc(j.losses, func(l *loss) bool {
+		job, _ := j.now.Object(l.workload.GetUID()).(*rayv1.RayJob)
+		waitsWithoutPods := job != nil && job.Spec.Suspend && l.isByCapmgr && !l.isReplaced
+		if j.before.byUID[l.UID] != nil || waitsWithoutPods {
+			l.goneAt = j.now.Now
+		}
+		end := l.goneAt.Add(keptFor)
+		isSuccessor := func(p *pod) bool { return p.waits() && l.isReplaceableBy(p) && !p.CreationTimestamp.After(end) }
+		return j.now.Now.After(end) && !slices.ContainsFunc(j.now.pods, isSuccessor)
+	})
+}
+
+func (j *Limits) lossesOf(s *step) []*loss {
+	return only(j.losses, func(l *loss) bool { return l.belongsTo(s.workload) && !l.isReplaced })
+}
+
+// lostAbove returns the pods that a workload has lost while its queue used more than it may now, which means that the limit was lowered.
+func (j *Limits) lostAbove(s *step, queue string, most float64, of func(*pod) float64) (lost []*pod) {
+	for _, l := range j.lossesOf(s) {
+		if total(only(l.from.pods, func(p *pod) bool { return p.runs() && l.from.isIn(p.queue, queue) }), of) > most {
+			lost = append(lost, l.pod)
+		}
+	}
+	return lost
+}
+
+func (j *Limits) isExempt(l limit, s *step) bool {
+	if len(s.requests) == 0 && j.mayStart(s) {
+		return true
+	}
+	with, without := j.charges(l.queue, []*step{s}, nil), j.charges(l.queue, nil, nil)
+	if l.sum(with) <= l.sum(without)+rounding {
+		return true
+	}
+	for _, r := range j.now.requests {
+		isUnused := !slices.ContainsFunc(r.machines, func(m *machine) bool { return len(m.pods) > 0 })
+		if r.workload == s.workload && !r.isNew && isUnused && len(s.requests) > 0 {
+			with = append(with, j.now.ordered(r)...) // An earlier purchase has used this part of the credit.
+		}
+	}
+	credit := j.credit(l.queue, s)
+	addsNoMore := func(m measure) bool { return m.sum(credit) > 0 && m.sum(with)-m.sum(without) <= m.sum(credit)+rounding }
+	return addsNoMore(l.measure) || addsNoMore(dollars) || j.helpsRunningGPUs(s)
+}
+
+// mayStart reports whether pods use only nodes that are paid for anyway, or whether capmgr has bought nodes or stopped victims for them.
+func (j *Limits) mayStart(s *step) bool {
+	isBilled := func(p *pod) bool { return p.machine != nil && !p.machine.staysAnyway }
+	followsVictim := func(p *pod) bool {
+		return slices.ContainsFunc(j.losses, func(l *loss) bool {
+			return l.isByCapmgr && l.Spec.NodeName == p.Spec.NodeName && !l.belongsTo(s.workload) && !p.workload.GetCreationTimestamp().After(l.from.Now)
+		})
+	}
+	wasBought := func(p *pod) bool {
+		return p.machine != nil && slices.ContainsFunc(j.before.requests, func(r *request) bool {
+			isForIt := r.workload == s.workload || r.Spec.Gang.ReplacesNode() && len(j.lossesOf(s)) > 0
+			return isForIt && slices.ContainsFunc(r.machines, func(m *machine) bool { return m.ID == p.machine.ID })
+		})
+	}
+	return j.IsDelayed || j.now.Config.Scheduling.UseEmptyNodesBeyondLimits || !slices.ContainsFunc(s.pods, isBilled) ||
+		slices.ContainsFunc(s.pods, followsVictim) || slices.ContainsFunc(s.pods, wasBought)
+}
+
+// helpsRunningGPUs reports whether a step adds only something like a head or a submitter, on nodes without GPUs, to work that holds GPUs.
+func (j *Limits) helpsRunningGPUs(s *step) bool {
+	return !slices.ContainsFunc(s.pods, func(p *pod) bool { return p.machine != nil && p.machine.group.GPUs > 0 }) &&
+		!slices.ContainsFunc(s.requests, func(r *request) bool { return measure(gpus).sum(j.now.ordered(r)) > 0 }) &&
+		slices.ContainsFunc(j.before.pods, func(p *pod) bool { return p.belongsTo(s.workload) && p.runs() && p.MilliGPU > 0 })
+}
+
+// credit returns what a queue has paid for the nodes of the pods that a step replaces. The first successor of several pods has to pay for a
+// whole node, so their neighbors from the same queue count too.
+func (j *Limits) credit(queue string, s *step) (all []charge) {
+	replaced := j.predecessors(s)
+	for _, l := range j.lossesOf(s) {
+		replaced = append(replaced, l.pod)
+	}
+	isOwn := func(p *pod) bool { return j.now.isIn(p.queue, queue) }
+	seen := map[string]bool{}
+	for _, p := range replaced {
+		if m := p.machine; m != nil && !seen[m.ID] {
+			seen[m.ID], all = true, append(all, m.chargeFor(isOwn, (*pod).runs, false))
+		}
+	}
+	return all
+}
+
+// predecessors returns the running pods that a step replaces, because their node is about to go or their version is rolled out.
+func (j *Limits) predecessors(s *step) []*pod {
+	if len(s.requests) > 0 && s.requests[0].Spec.Gang.ReplacesNode() {
+		return j.now.movingWith(s.name)
+	}
+	own := only(j.now.pods, func(p *pod) bool { return p.belongsTo(s.workload) })
+	return only(own, func(p *pod) bool {
+		isNewer := func(other *pod) bool {
+			return hasVersions(p.workload) && other.controller.GetCreationTimestamp().After(p.controller.GetCreationTimestamp().Time)
+		}
+		return p.runs() && !p.isNew && p.machine != nil && (!p.machine.isUsable() || slices.ContainsFunc(own, isNewer))
+	})
+}
+
+// movingWith returns the pods of a node, and the other pods of the jobs that have to restart with them.
+func (v *view) movingWith(node string) []*pod {
+	there := only(v.pods, func(p *pod) bool { return p.Spec.NodeName == node })
+	return only(v.pods, func(p *pod) bool {
+		return slices.ContainsFunc(there, func(o *pod) bool { return o == p || p.belongsTo(o.workload.GetUID()) && !hasVersions(p.workload) })
+	})
+}
+
+// hasVersions reports whether a workload is a service whose new version starts beside the old one.
+func hasVersions(workload metav1.Object) bool {
+	switch workload.(type) {
+	case *appsv1.Deployment, *rayv1.RayService:
+		return true
+	}
+	return false
+}
