@@ -28,14 +28,14 @@ func (m *Market) onSale(queue string, p *snapshot.Pod) (groups []*snapshot.NodeG
 // isExempt reports whether a pod may get a new node beyond the limits of its queue.
 func (b *buyer) isExempt(pod *snapshot.Pod, g *snapshot.NodeGroup) bool {
 	isForWork := b.replaces != nil || b.Snapshot.Gang(b.gang.ID) != nil
-	return b.starts != nil && isForWork && b.starts.Succeeds(b.gang, pod, g, g.Price)
+	return b.starts != nil && isForWork && b.starts.BuysOnCredit(b.gang, pod, g)
 }
 
 // takeFor counts a new node for a pod against the limits, or returns the limit that forbids it.
 func (b *buyer) takeFor(pod *snapshot.Pod, g *snapshot.NodeGroup) *limits.Exceeded {
 	limit := b.Limits.Take(b.queues, g, 1)
-	if limit == nil || limit.IsFirm() || !b.isExempt(pod, g) {
+	if limit == nil || limit.Kind == limits.MaxMonthlyCost || !b.isExempt(pod, g) {
 		return limit
 	}
-	return b.Limits.TakeOnCredit(b.queues, g)
+	return b.starts.TakeOnCredit(b.gang, b.queues, g)
 }

@@ -85,10 +85,6 @@ func lacksCapacity(o *facts.Outcome) bool {
 	return len(o.NotCreated) == 0 && o.Result.Cause == 0 && !o.Result.Provisional && o.Result.Reason != plan.BackingOff
 }
 
-// podReplacementTimeout is how long a controller may take to replace a pod. The Job controller waits for up to ten
-// minutes after repeated failures. An administrator gets as long to correct a queue that refuses the replacement.
-const podReplacementTimeout = 11 * time.Minute
-
 // awaitsPodsUntil returns how long a gang may wait for its missing pods before it is stopped. It returns zero if capacity for the pods is
 // on its way, in which case the gang keeps waiting.
 func (rc *recovery) awaitsPodsUntil(o *facts.Outcome) time.Time {
@@ -100,8 +96,8 @@ func (rc *recovery) awaitsPodsUntil(o *facts.Outcome) time.Time {
 		return time.Time{}
 	case rc.rules.keepsPurchase(o.Info):
 		return time.Time{}
-	case o.WasComplete && (len(o.NotCreated) > 0 || rc.rules.isHeldUpByQueue(o.Info)):
-		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, podReplacementTimeout))
+	case o.WasComplete && (len(o.NotCreated) > 0 || rc.rules.isHeldUpByQueue(o.Info)): // An administrator may yet correct the queue.
+		return o.BelowMinimumSince.Add(max(o.BelowMinimumGrace, snapshot.PodReplacementTimeout))
 	}
 	return o.BelowMinimumSince.Add(o.BelowMinimumGrace)
 }
@@ -119,7 +115,9 @@ func (rc *recovery) isReplaced(l *limits.Exceeded) bool {
 // replace stops a gang that is below its minimum if waiting gangs can start in its place and would use at least as much capacity. They get
 // the capacity in the order of their queues.
 func (rc *recovery) replace(o *facts.Outcome) {
-	if o.NonPreemptible || o.LacksQuota || o.PredatesCapmgr || rc.isTruncated() {
+	isProtected := o.NonPreemptible || o.LacksQuota || o.PredatesCapmgr
+	keepsPlace := o.Place.IsHeld && !o.HasBelowMinimumGrace
+	if isProtected || keepsPlace || rc.isTruncated() {
 		return
 	}
 	checkpoint, before := rc.journal.Checkpoint(), rc.victims.Evicted

@@ -35,6 +35,9 @@ func (ru *rules) obstacleOf(item *queue.Item, needsAll bool) *facts.Result {
 	if r := ru.notAdmitted(g); r != nil {
 		return r
 	}
+	if slip := ru.slips[g.ID]; slip.refusal != nil && item.Unit != nil && !slices.Contains(slip.restored, item.Unit.Order) {
+		return slip.refusal
+	}
 	if item.Unit == nil {
 		var limit *queue.Exceeded
 		if knowsMinimum(g) {
@@ -107,6 +110,8 @@ func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
 		return &facts.Result{Reason: plan.Misconfigured, Cause: facts.InvalidSpec, Gang: g}
 	case g.Queue == "":
 		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.NoQueue, Gang: g, Claimants: s.snapshot.ClaimantsOf(g.Namespace)}
+	case g.Place.DespiteQueue:
+		return nil
 	case q == nil:
 		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.MissingQueue, Gang: g}
 	case q.Misconfigured() != nil:

@@ -29,7 +29,7 @@ type commitments struct {
 	costs *limits.Commitments
 	// placed lets an item that is placed a second time replace its first commitment.
 	placed map[itemKey][]snapshot.PlannedChange
-	// successors has the items that replace lost pods, and replaced counts their pods with the keys of Snapshot.LostPods.
+	// successors has the items that replace lost pods, and replaced counts their pods with the keys of Snapshot.Losses.
 	successors map[itemKey]bool
 	replaced   map[string]int
 }
@@ -51,7 +51,7 @@ func (ac *accounts) budgetSpent(g *gang.Info, unit *gang.Unit) *facts.Result {
 
 // replacesLostPods reports whether an item takes the place of pods that its workload has lost with their nodes.
 func (ac *accounts) replacesLostPods(g *gang.Info, unit *gang.Unit) bool {
-	lost := ac.snapshot.LostPods[g.ReplacedBy()]
+	lost := ac.snapshot.Losses[g.ReplacedBy()].WithNodes()
 	return lost > 0 && (ac.committed().successors[itemKey{g, unit}] || ac.committed().replaced[g.ReplacedBy()] < lost)
 }
 

@@ -14,7 +14,7 @@ const (
 	relocated   claim = iota // The gang was evicted because it fits elsewhere.
 	vacated                  // Other pods were evicted for the gang.
 	resumed                  // capmgr has resumed the gang, and its pods are being created.
-	lostMembers              // The gang runs with fewer pods than its minimum.
+	lostMembers              // The gang runs with fewer pods than its minimum, or its place is held.
 	granted                  // The gang was granted more workers, and they are being created.
 	purchased                // Nodes have been bought for the gang.
 	requested                // The cluster's autoscaler has been asked for the gang's nodes.
@@ -31,7 +31,7 @@ func (d *decision) claimOf(g *gang.Info) claim {
 		return vacated
 	case !g.Ray.ResumedAt.IsZero() && !g.HasMinimum:
 		return resumed
-	case !g.HasMinimum && len(g.Running) > 0:
+	case g.Place.IsHeld, d.hasNoTurn(g), !g.HasMinimum && len(g.Running) > 0:
 		return lostMembers
 	case slices.ContainsFunc(g.Elastic, func(u gang.Unit) bool { return d.isGranted(g, &u) }):
 		return granted

@@ -81,7 +81,7 @@ func (tu *turns) satisfy(c claim, g *gang.Info) {
 		tu.reserveBoughtNodes(g)
 	} else {
 		for item := range tu.itemsOf(g) {
-			if tu.satisfyItem(c, item) && c != purchased && c != granted { // The other claims cover only one item.
+			if tu.satisfyItem(c, item) && c != purchased && c != granted && !tu.hasNoTurn(g) { // The other claims cover only one item.
 				return
 			}
 		}

@@ -21,8 +21,9 @@ func (tu *turns) popEquivalent(item *queue.Item) []*queue.Item {
 	return tu.queues.PopEquivalent(item, func(i *queue.Item) bool {
 		// The limits treat the replicas of each service differently, because these are not held back and may be part of a rollout.
 		isOtherService := (i.Gang.IsReplica() || item.Gang.IsReplica()) && i.Gang.Controller != item.Gang.Controller
-		return isOtherService || tu.snapshot.Vacancies[i.Gang.ReplacedBy()] != tu.snapshot.Vacancies[item.Gang.ReplacedBy()] ||
-			tu.nodes.IsAvoided(i.Pods...) || tu.autoscalerTimeout(i) != nil || tu.accounts.replacesLostPods(i.Gang, nil)
+		_, hasLoss := tu.snapshot.Losses[i.Gang.ReplacedBy()]
+		hasOwnCredit := hasLoss && i.Gang.ReplacedBy() != item.Gang.ReplacedBy()
+		return isOtherService || hasOwnCredit || tu.nodes.IsAvoided(i.Pods...) || tu.autoscalerTimeout(i) != nil || tu.accounts.replacesLostPods(i.Gang, nil)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 // not do so than be evicted a moment later, unless its queue guarantees it a minimum runtime or a start.
 func (tu *turns) isHolder(c claim, o *facts.Outcome) bool {
 	isAboutToStart := len(o.Running) == 0 && o.Result.Holds && o.Result.Reason != plan.WaitingForNodes
-	if isAboutToStart && (c == planned || c == vacated) {
+	if isAboutToStart && (c == planned || c == vacated || c == lostMembers) {
 		return !guaranteesStart(tu.queues.Of(o.Queue))
 	}
 	return (c < purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o)

@@ -33,13 +33,15 @@ type holds struct {
 	finder   *finder
 
 	all []hold
+	// places has the losses for which there is a hold.
+	places []*keptPlace
 	// trials counts the gangs of each queue for which holdTurn has been tried.
 	trials map[*queue.Queue]int
 }
 
 // refuse returns why an item has to give back the capacity that it has found, or nil if it may keep it.
 func (hs *holds) refuse(found *facts.Result) *facts.Result {
-	if len(hs.all) == 0 || hs.usesPurchase(found) {
+	if len(hs.all)+len(hs.keptPlaces) == 0 || hs.usesPurchase(found) {
 		return nil
 	}
 	item := found.Item
@@ -48,6 +50,9 @@ func (hs *holds) refuse(found *facts.Result) *facts.Result {
 		if !mayPass && h.isTakenBy(found) {
 			return new(heldBack(item, h.gang))
 		}
+	}
+	if !hs.accounts.isExempt(item.Gang, item.Unit, limits.PlaceHolds) {
+		hs.takeCredits(found)
 	}
 	return nil
 }

@@ -100,7 +100,9 @@ func (fl *fleet) roomForFirst() (*facts.Result, scaling.Room) {
 		if fl.isTruncated() {
 			break
 		}
-		if room, ok := fl.roomFor(r, empty); ok {
+		held := fl.turns.chooser.holds.heldNodes(r.Item)
+		unheld := slices.DeleteFunc(slices.Clone(empty), func(n scaling.EmptyNode) bool { return held[fl.nodes.ByName[n.Node]].Gang != nil })
+		if room, ok := fl.roomFor(r, unheld); ok {
 			return r, room
 		}
 	}

@@ -41,11 +41,11 @@ func (lv *limitsView) IsExempt(g *gang.Info, p *snapshot.Pod, from limits.Restri
 	return k >= 0 && lv.isExempt(g, &g.Elastic[k], from)
 }
 
-func (lv *limitsView) Vacancy(g *gang.Info) snapshot.Vacancy {
-	if v := lv.snapshot.Vacancies[g.ReplacedBy()]; v.Admission.Queue == g.Queue && !lv.isTaken(g.ReplacedBy()) {
-		return v
+func (lv *limitsView) Loss(g *gang.Info) snapshot.Loss {
+	if l := lv.snapshot.Losses[g.ReplacedBy()]; l.Admission.Queue == g.Queue && !slices.Contains(lv.takenLosses, g.ReplacedBy()) {
+		return l.Untaken()
 	}
-	return snapshot.Vacancy{}
+	return snapshot.Loss{}
 }
 
 func (lv *limitsView) Relatives(g *gang.Info) []*gang.Info {

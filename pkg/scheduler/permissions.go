@@ -37,7 +37,7 @@ func (ru *rules) mayStopWork(item *queue.Item) bool {
 // mayEvict reports whether anything at all may be evicted for an item now.
 func (ru *rules) mayEvict(item *queue.Item) bool {
 	g := item.Gang
-	if !g.MayPreempt || ru.isTruncated() {
+	if !g.MayPreempt || ru.hasNoTurn(g) || ru.isTruncated() {
 		return false
 	}
 	if g.PreemptionDelay > 0 && !ru.hasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {

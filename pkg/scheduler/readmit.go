@@ -59,14 +59,14 @@ func (s *Scheduler) checkRunning() {
 
 // admitSuccessors puts waiting gangs into the queue in which their lost predecessors ran, as long as they need no more than those had.
 func (s *Scheduler) admitSuccessors(gangs []*snapshot.Gang) {
-	open := maps.Clone(s.snapshot.Vacancies)
+	open := maps.Clone(s.snapshot.Losses)
 	slices.SortStableFunc(gangs, func(a, b *snapshot.Gang) int { return a.Created.Compare(b.Created) })
 	for _, g := range gangs {
-		info, v := gang.New(g), open[g.ReplacedBy()]
-		isSuccessor := len(info.Missing) > 0 && v.Pods > 0 && info.MissingRequest.MilliGPU <= v.MilliGPU
+		info := gang.New(g)
+		replaced, rest := open[g.ReplacedBy()].Untaken().Split(info.Missing)
+		isSuccessor := len(replaced.Pods) > 0 && info.MissingRequest.MilliGPU <= replaced.Request().MilliGPU
 		if isSuccessor && s.notAdmitted(info) == nil && s.queues.Exceeded(info, info.MissingRequest, queue.Allocated) == nil {
-			v.Pods, v.MilliGPU = v.Pods-1, v.MilliGPU-info.MissingRequest.MilliGPU
-			open[g.ReplacedBy()] = v
+			open[g.ReplacedBy()] = rest
 			s.replaceGang(g)
 		}
 	}
@@ -90,9 +90,9 @@ func (s *Scheduler) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 		}
 	}
 	s.queues.Use(admitted, admitted.Allocated.Times(-1), snapshot.Resources{})
-	for _, v := range s.snapshot.Vacancies { // The gang can wait where it is, unlike the successors of the queue's lost pods.
+	for _, v := range s.snapshot.Losses { // The gang can wait where it is, unlike the successors of the queue's lost pods.
 		if v.Admission.Queue == g.Queue && g.Queue != admitted.Queue {
-			s.queues.Use(asked, snapshot.Resources{MilliGPU: v.MilliGPU}, snapshot.Resources{})
+			s.queues.Use(asked, v.Untaken().Request(), snapshot.Resources{})
 		}
 	}
 	if limit := s.queues.Exceeded(asked, asked.Allocated.Add(asked.MissingRequest), queue.Allocated); limit != nil {

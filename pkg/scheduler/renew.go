@@ -207,7 +207,7 @@ func (rn *renewer) move(e facts.Eviction) {
 // a broken image costs them one node.
 func (rn *renewer) vacate(r *renewal) {
 	for _, v := range r.parts {
-		lacksPods := rn.snapshot.Vacancies[v.Gang.ReplacedBy()].Pods > 0
+		lacksPods := len(rn.snapshot.Losses[v.Gang.ReplacedBy()].Untaken().Pods) > 0
 		if lacksPods || slices.ContainsFunc(rn.gangsOfService(v.Gang), func(g *gang.Info) bool { return !rn.isSettled(g) }) {
 			return
 		}

@@ -38,6 +38,9 @@ func (fl *fleet) keepOrTerminateNodes() {
 	spare := fl.keepSpareCapacity()
 	fl.releaseRelievedNodes(&spare)
 	fl.plan.Buffers, fl.plan.KeptFor = spare.buffers, spare.keptFor
+	for n := range fl.turns.chooser.holds.heldNodes(nil) {
+		spare.kept[n.Name] = true
+	}
 	terminations, next := scaling.IdleNodesToTerminate(fl.snapshot, fl.nodes.Notable, func(name string) bool {
 		return spare.kept[name] || room.Needed[name] || slices.Contains(fl.keptOutdated, name)
 	})

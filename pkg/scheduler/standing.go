@@ -27,7 +27,7 @@ func (ac *accounts) hasStanding(g *gang.Info, unit *gang.Unit, standing limits.S
 	case limits.Moved:
 		return ac.replacements[g]
 	case limits.Successor:
-		return ac.snapshot.Vacancies[g.ReplacedBy()].Pods > 0 || g.RestartOf != nil
+		return (isMinimum && g.Place.IsHeld) || g.RestartOf != nil
 	case limits.LostWithNode:
 		return ac.replacesLostPods(g, unit)
 	case limits.Vacated:

@@ -173,6 +173,9 @@ func onUsableNodes(w way) bool { return simple(w) && w.upTo <= placement.Termina
 // gives no right to start on other nodes, but its minimum may hold, buy and count on whatever it needs beside the new ones.
 func (ru *rules) scopeOf(c claim, item *queue.Item) scope {
 	g := item.Gang
+	if ru.hasNoTurn(g) {
+		return func(w way) bool { return !w.evicts && (w.promised || simple(w)) }
+	}
 	hasBought := item.Unit == nil && ru.purchases[g.ID] != nil
 	hasReserved := item.Unit == nil && c == planned
 	isOverdue := c == planned && ru.preemptionDelay(g) > 0 && ru.evictsFirst(item)

@@ -136,8 +136,7 @@ func (c *Cache) advance(now time.Time) {
 	s.RejectedPods, s.Remedies = c.memory.RejectedPods, snapshot.Remedies{Repairs: c.memory.Repairs, Backoffs: c.memory.Rejections}
 	changedNodes := c.newNodeBuilder(s, requests).addNodes()
 	groups.observeNodes(changedNodes)
-	c.memory.AddVacancies(s, c.lastSnapshot.current)
-	c.memory.NodeLosses.AddTo(s, c.lastSnapshot.current)
+	c.memory.AddLosses(s, c.lastSnapshot.current, c.ownerCache.intentOf)
 	c.memory.ObserveSpot(s)
 
 	// Spare capacity follows the pods that have started on those nodes.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -40,4 +41,35 @@ func (h *history) observeRejection(cached *pod, now *corev1.Pod) {
 			Reason: now.Status.Reason,
 		})
 	}
+}
+
+// observeEnding records that the program of a finished pod has ended by itself. A pod that was deleted, or that its kubelet has stopped,
+// also finishes, with whatever exit code its program chooses.
+func (h *history) observeEnding(cached *pod, now *corev1.Pod) {
+	wasStopped := now.DeletionTimestamp != nil || now.Status.Reason != ""
+	switch {
+	case cached == nil || cached.published == nil || wasStopped:
+	case now.Status.Phase == corev1.PodSucceeded:
+		h.memory.RecordEnding(string(now.UID), memory.Succeeded)
+	default:
+		h.memory.RecordEnding(string(now.UID), memory.Failed)
+	}
+}
+
+// intentOf says whether an owner is going to replace the pods that it loses.
+func (c *ownerCache) intentOf(uid string) memory.Intent {
+	o, j := c.byUID[types.UID(uid)], c.jobs[types.UID(uid)]
+	switch {
+	case o == nil:
+		return memory.UnknownOwner
+	case o.deleted || o.end != nil:
+		return memory.HasEnded
+	case j == nil:
+		return memory.MayReplace
+	case ptr.Deref(j.Spec.Suspend, false):
+		return memory.Suspends
+	case j.Status.Active < podsAtOnce(j):
+		return memory.WillReplace
+	}
+	return memory.MayReplace
 }

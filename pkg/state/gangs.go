@@ -412,6 +412,7 @@ func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	if g.Adopted && g.BelowMinimumGrace == 0 {
 		g.BelowMinimumGrace = -1
 	}
+	g.HasBelowMinimumGrace = g.BelowMinimumGrace != 0
 	g.BelowMinimumGrace = cmp.Or(g.BelowMinimumGrace, defaultBelowMinimumGrace)
 	setExpectedEnd(g)
 	b.history.completeGang(g, b.snapshot)

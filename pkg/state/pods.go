@@ -109,6 +109,7 @@ func (c *Cache) setPod(object *corev1.Pod) {
 	c.change(func() {
 		c.observeExit(object)
 		if object.Status.Phase == corev1.PodSucceeded || object.Status.Phase == corev1.PodFailed {
+			c.history.observeEnding(c.podCache.byUID[object.UID], object)
 			c.history.observeRejection(c.podCache.byUID[object.UID], object)
 			if converted.ours && object.Status.Phase == corev1.PodSucceeded {
 				c.podGroupCache.recordSuccess(object)

@@ -117,7 +117,7 @@ func (d *decision) mayReplace(g *gang) bool {
 	}
 	s := d.world.Decided()
 	hasLostPods := slices.ContainsFunc(s.Gangs, func(other *snapshot.Gang) bool {
-		return s.LostPods[other.ReplacedBy()] > 0 && d.gang(other.Ref()) == g
+		return s.Losses[other.ReplacedBy()].WithNodes() > 0 && d.gang(other.Ref()) == g
 	})
 	return hasLostPods || (len(g.running()) > 0 && len(g.missing()) > 0)
 }

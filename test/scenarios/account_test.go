@@ -246,7 +246,7 @@ func (a *account) checkBudgets(s *snapshot.Snapshot, p *plan.Plan) (err error) {
 		if g == nil || !costsMore || !a.isSpent(s, p, g.Queue) {
 			continue
 		}
-		hasLostPods := !g.BelowMinimumSince.IsZero() || s.LostPods[g.ReplacedBy()] > 0 || len(s.Relocations) > 0
+		hasLostPods := !g.BelowMinimumSince.IsZero() || s.Losses[g.ReplacedBy()].WithNodes() > 0 || len(s.Relocations) > 0
 		_, binds := step.(plan.Bind) // The later stages of a running gang may start too.
 		if continues := a.hasRun[g.ReplacedBy()] && (hasLostPods || binds); !continues {
 			err = errors.Join(err, fmt.Errorf("the budget of %s is spent, but the plan has the step: %s", g.Queue, step))

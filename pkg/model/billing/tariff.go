@@ -100,12 +100,32 @@ func (t *Tariff) HourlyCharge(p *snapshot.Pod) snapshot.Dollars {
 	if n == nil {
 		return 0
 	}
-	pods := PayingPods(n)
+	return t.Bill(n).chargeOf(p)
+}
+
+// Lose returns what has to be remembered of a pod of the snapshot when it is lost.
+func (t *Tariff) Lose(p *snapshot.Pod) snapshot.LostPod {
+	lost := snapshot.LostPod{UID: p.UID, Subgroup: p.Group, Request: p.Request, Node: p.Node}
+	n := t.snapshot.Node(p.Node)
+	if n == nil || t.snapshot.NodeGroup(n.Group) == nil {
+		return lost
+	}
+	bill := t.Bill(n)
+	if !t.snapshot.NodeGroup(n.Group).IsReserved(n.InstanceID) {
+		lost.Hourly = bill.chargeOf(p)
+	}
+	bill.Hourly = snapshot.WholeNode
+	lost.NodeGroup, lost.Share = n.Group, int64(bill.chargeOf(p))
+	return lost
+}
+
+func (b Bill) chargeOf(p *snapshot.Pod) snapshot.Dollars {
+	pods := PayingPods(b.Node)
 	k := slices.IndexFunc(pods, func(other *snapshot.Pod) bool { return other.UID == p.UID })
 	if k < 0 {
 		return 0
 	}
-	parts, _ := t.Bill(n).Divide(pods)
+	parts, _ := b.Divide(pods)
 	return parts[k].Hourly()
 }
 

@@ -114,7 +114,7 @@ func New(g *snapshot.Gang) *Info {
 	i.Minimum = i.Minimum.Max(i.MissingRequest)
 	i.HasMinimum = len(i.Missing) == 0 && len(i.NotCreated) == 0
 	i.Settled = i.HasMinimum && len(i.Elastic) == 0 && len(i.Running) > 0 && i.Invalid == ""
-	wasServed := i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero()
+	wasServed := i.Place != snapshot.KeptPlace{} || i.HasReservation || !i.VictimsEvictedAt.IsZero() || !i.Ray.ResumedAt.IsZero()
 	isUnderWay := i.HasMinimum || len(i.Running) > 0 || len(i.Elastic) > 0 || wasServed
 	i.Started = !i.Settled && isUnderWay
 	if !wasServed && i.isLikeAnyOther() {

@@ -65,3 +65,14 @@ const restartedSuffix = "/restarted"
 func OriginalID(id snapshot.GangID) snapshot.GangID {
 	return snapshot.GangID(strings.TrimSuffix(string(id), restartedSuffix))
 }
+
+// Lacking returns the pods that the minimum still needs, with stand-ins for those that their controller has yet to create.
+func (i *Info) Lacking() []*snapshot.Pod {
+	pods := slices.Clone(i.Missing)
+	for _, grp := range i.Groups {
+		for range i.NotCreated[grp.Name] {
+			pods = append(pods, &snapshot.Pod{Group: grp.Name, Request: grp.Request})
+		}
+	}
+	return pods
+}

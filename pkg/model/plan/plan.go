@@ -49,8 +49,8 @@ type Plan struct {
 	Remedies snapshot.Remedies `json:"-"`
 	// Readmitted are running gangs whose new labels apply from now on. See snapshot.Admission.
 	Readmitted []snapshot.GangID `json:"-"`
-	// TakenVacancies has the keys of the snapshot's vacancies whose room has gone to other work.
-	TakenVacancies []string `json:"-"`
+	// TakenLosses has the keys of the snapshot's losses whose room has gone to other work.
+	TakenLosses []string `json:"-"`
 
 	// KeptFor has the queue for whose minGPUs or CapacityBuffer a node is kept, by the name of the node. The queue pays for it.
 	KeptFor map[string]string `json:"-"`

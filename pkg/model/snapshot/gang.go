@@ -112,6 +112,9 @@ type Gang struct {
 
 	// BelowMinimumGrace is how long the gang may run with fewer pods than its minimum. A negative value means forever.
 	BelowMinimumGrace time.Duration
+	// HasBelowMinimumGrace is true if BelowMinimumGrace is not the default.
+	HasBelowMinimumGrace bool
+	Place                KeptPlace
 	// PreemptionDelay is how long the gang waits before it evicts others. It overrides the setting of the queue.
 	PreemptionDelay time.Duration
 

@@ -53,7 +53,7 @@ type Snapshot struct {
 	// StartEstimates says when waiting gangs start according to the last forecast, or why that is not known.
 	StartEstimates map[GangID]StartEstimate
 
-	// Promises has the last plan's promises, sorted by gang. A new leader has none.
+	// Promises has the last plan's promises, sorted by gang.
 	Promises []Promise `json:"-"`
 	// Relocations holds the pods that were evicted because they fit elsewhere, and that do not run there yet.
 	Relocations []*Relocation
@@ -83,13 +83,10 @@ type Snapshot struct {
 	PastUsage *PastUsage
 	// ChargesOnlyRequests is true if the free part of a GPU node is charged to the cluster, and not to the pods that keep the node.
 	ChargesOnlyRequests bool
-	// LostPods counts the pods that workloads have lost with their nodes, and that have no successor on a node yet. The key is
-	// Gang.ReplacedBy. It is filled only if there is a monthly budget.
-	LostPods map[string]int
 	// ReplicaLosses has the time at which each non-preemptible service last lost a pod, if that was recent. The key is Gang.ReplacedBy.
 	ReplicaLosses map[string]time.Time
-	// Vacancies is keyed by Gang.ReplacedBy.
-	Vacancies map[string]Vacancy
+	// Losses is keyed by Gang.ReplacedBy.
+	Losses map[string]Loss
 	// WastedLaunches is keyed by Gang.PodSetHash.
 	WastedLaunches map[string]WastedLaunches
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.

@@ -1,6 +1,7 @@
 package limits
 
 import (
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -31,6 +32,14 @@ func amountOfPurchase(g *snapshot.NodeGroup, count int) amount {
 	a.launches = count
 	return a
 }
+
+// amountOfShare returns the amount for a part of a node, in millionths, that has a given price.
+func amountOfShare(g *snapshot.NodeGroup, share int64, price snapshot.Dollars) amount {
+	return amount{milliGPU: billing.Scale(amountOfNodes(g, 1).milliGPU, share, snapshot.WholeNode), cost: price}
+}
+
+// larger returns the larger of two amounts in each respect.
+func larger(a, b amount) amount { return a.plus(b.beyond(a), 1) }
 
 // withNode adds the node itself to what some pods pay for it.
 func (a amount) withNode() amount {

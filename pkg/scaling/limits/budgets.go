@@ -109,7 +109,7 @@ func (b *Budgets) BlocksPurchases(queue string) *Budget {
 	if b.replacing == nil {
 		b.replacing = map[string]bool{}
 		for _, g := range b.snapshot.Gangs {
-			if !g.BelowMinimumSince.IsZero() || b.snapshot.LostPods[g.ReplacedBy()] > 0 {
+			if !g.BelowMinimumSince.IsZero() || b.snapshot.Losses[g.ReplacedBy()].WithNodes() > 0 {
 				b.replacing[g.Queue] = true
 			}
 		}

@@ -144,13 +144,18 @@ type usageFunc func(kind Kind, queue, group string) int64
 
 // usedForPurchase is the usageFunc for new nodes.
 func (l *Account) usedForPurchase(kind Kind, queue, group string) int64 {
+	if l.looksAhead || !kind.CountsExistingNodes() {
+		return l.usedLater(kind, queue, group)
+	}
+	return kind.measure(l.used(queue).seenFrom(group))
+}
+
+// usedLater is the usageFunc for the time when empty nodes and leaving pods are gone.
+func (l *Account) usedLater(kind Kind, queue, group string) int64 {
 	if !kind.CountsExistingNodes() {
 		return kind.measure(l.of(queue).seenFrom(group))
 	}
-	if l.looksAhead {
-		return kind.measure(l.used(queue).staying.seenFrom(group))
-	}
-	return kind.measure(l.used(queue).seenFrom(group))
+	return kind.measure(l.used(queue).staying.seenFrom(group))
 }
 
 // exceededOfQueues returns all limits of a queue and its ancestors that some more nodes would exceed.
@@ -198,9 +203,4 @@ func (l *Account) NeverAllow(queue string, g *snapshot.NodeGroup, count int) boo
 // CountsExistingNodes reports whether terminating nodes could bring a purchase within the limit.
 func (e *Exceeded) CountsExistingNodes() bool {
 	return e.Kind.CountsExistingNodes() && e.Allowed > 0
-}
-
-// IsFirm reports whether the limit applies even to a successor. A credit only makes up for what a queue already uses.
-func (e *Exceeded) IsFirm() bool {
-	return e.Queue == "" || !e.Kind.CountsExistingNodes() || e.IsExceededAlone()
 }

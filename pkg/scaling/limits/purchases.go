@@ -27,18 +27,6 @@ func (l *Account) Take(queues []string, g *snapshot.NodeGroup, count int) *Excee
 	return nil
 }
 
-// TakeOnCredit is like Take for one node that a credit pays for. Only a firm limit refuses it.
-func (l *Account) TakeOnCredit(queues []string, g *snapshot.NodeGroup) *Exceeded {
-	for _, e := range l.allExceeded(queues, g, 1) {
-		if e.IsFirm() {
-			l.RetryAt = times.Earliest(l.RetryAt, l.withEnd(&e).Until)
-			return &e
-		}
-	}
-	l.Charge(queues, g, 1)
-	return nil
-}
-
 // Charge counts some new nodes against the limits, even if that exceeds them.
 func (l *Account) Charge(queues []string, g *snapshot.NodeGroup, count int) {
 	l.add(queues, g, count)

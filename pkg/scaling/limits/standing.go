@@ -7,7 +7,7 @@ type Standing int
 const (
 	Needed       Standing = iota // Running pods of their gang cannot work without them.
 	Moved                        // They replace pods that capmgr has stopped because they fit elsewhere.
-	Successor                    // They replace pods that their workload has lost.
+	Successor                    // They take the place that their workload has kept.
 	LostWithNode                 // They replace pods whose node has failed or was drained.
 	Vacated                      // Other work has been evicted for them, or their gang has been resumed.
 	Bought                       // Nodes have been bought for them.

@@ -21,8 +21,8 @@ type Decision interface {
 	IsEvictedFor(p *snapshot.Pod, id snapshot.GangID) bool
 	// IsExempt reports whether the standing of a waiting pod frees it from a restriction.
 	IsExempt(g *gang.Info, p *snapshot.Pod, from Restriction) bool
-	// Vacancy returns the lost pods whose place a gang may take.
-	Vacancy(g *gang.Info) snapshot.Vacancy
+	// Loss returns the lost pods whose credit a gang may use.
+	Loss(g *gang.Info) snapshot.Loss
 	// Relatives returns the gangs of the same workload and queue, including the gang itself.
 	Relatives(g *gang.Info) []*gang.Info
 }
@@ -40,8 +40,6 @@ type Starts struct {
 	granted map[*snapshot.Pod]bool
 	// predecessors caches predecessorOf.
 	predecessors map[*gang.Info]*predecessor
-	// cordoned caches cordonedNodes.
-	cordoned []*snapshot.Node
 }
 
 // NewStarts returns the Starts of a decision. onSale returns the node groups from which a queue could get a node for a pod now.
@@ -61,7 +59,7 @@ func (s *Starts) Allows(a placement.Arrival) bool {
 	if s.mayUse(queue, a.Node.Group) && len(s.exceeded(a, a.Node.IsVacant())) == 0 {
 		return true
 	}
-	return s.takesOwnPlace(a) || (a.Gang != nil && (s.keepsPermission(a) || s.succeedsOn(a)))
+	return (a.Gang != nil && s.keepsPermission(a)) || s.startsOnCredit(a)
 }
 
 // IsLimited implements placement.StartPolicy.

@@ -230,8 +230,14 @@ func (x *Explainer) exceedsAlone(r *facts.Result) bool {
 func reservedLimitTexts(r *facts.Result) resultTexts {
 	if r.Awaited == nil {
 		return resultTexts{
-			message:    message.Plain("what is left of its queue's limit is reserved for the replacement of a pod that has just stopped"),
-			nextAction: message.Plain("it gets that room if no replacement appears within a minute"),
+			message:    message.Plain("the room that it needs is reserved for the replacement of a pod that has just stopped"),
+			nextAction: message.Plain("it gets that room if no replacement is created"),
+		}
+	}
+	if r.Awaited.Place.IsFirst {
+		return resultTexts{
+			message:    message.Format("the room that it needs is reserved for %s, which has lost pods", r.Awaited.Ref().Mention()),
+			nextAction: message.Plain("it gets that room if those pods cannot be replaced within 30 minutes"),
 		}
 	}
 	return resultTexts{

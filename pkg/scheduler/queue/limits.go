@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -26,7 +27,9 @@ type Usage int
 const (
 	// Nothing counts only the request itself. A request that exceeds a limit on its own can never be met.
 	Nothing Usage = iota
-	// Allocated counts the bound pods, including the ones that are slow to terminate.
+	// Staying counts the bound pods that are not terminating.
+	Staying
+	// Allocated also counts the ones that are slow to terminate.
 	Allocated
 	// AllocatedAndLeaving also counts the pods that are being evicted. An eviction may fail, so nothing is bought with their quota.
 	AllocatedAndLeaving
@@ -37,10 +40,16 @@ const (
 // Exceeded returns the first limit that a request would exceed, checking the gang's queue and then its ancestors. It returns nil if the
 // request is within all limits.
 func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *Exceeded {
+	if g.Place.DespiteQueue { // It gets no more than it had.
+		return nil
+	}
 	for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
 		var allocated, nonPreemptible snapshot.Resources
 		if usage != Nothing {
-			allocated, nonPreemptible = q.Allocated.Add(q.Lingering), q.NonPreemptible
+			allocated, nonPreemptible = q.Allocated, q.NonPreemptible
+		}
+		if usage >= Allocated {
+			allocated = allocated.Add(q.Lingering)
 		}
 		if usage == Everything {
 			allocated = allocated.Add(q.Terminating)
@@ -70,6 +79,37 @@ func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *
 		}
 	}
 	return nil
+}
+
+// CrowdsOut reports whether an item that has been charged uses room that a loss needs within a limit, given that the earlier losses get
+// theirs.
+func (t *Tree) CrowdsOut(item *Item, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+	var contested snapshot.Resources
+	for d := range snapshot.NumDimensions {
+		if d.Of(item.Request) > 0 {
+			contested = contested.Add(d.Only(loss.Request()))
+		}
+	}
+	sharesQuota := item.Gang.NonPreemptible && loss.Admission.NonPreemptible
+	for q := t.ByName[item.Gang.Queue]; q != nil; q = q.Parent {
+		if !t.Of(loss.Admission.Queue).IsBelow(q) {
+			continue
+		}
+		all, nonPreemptible := q.Allocated, q.NonPreemptible
+		for _, l := range append(slices.Clip(earlier), loss) {
+			if !t.Of(l.Admission.Queue).IsBelow(q) {
+				continue
+			}
+			if all = all.Add(l.Request()); l.Admission.NonPreemptible {
+				nonPreemptible = nonPreemptible.Add(l.Request())
+			}
+		}
+		exceedsQuota := sharesQuota && q.Quota.Exceeded(nonPreemptible, contested) != snapshot.NumDimensions
+		if exceedsQuota || q.Limit.Exceeded(all, contested) != snapshot.NumDimensions {
+			return true
+		}
+	}
+	return false
 }
 
 // Within reports whether a queue stays within its fair share, and within its quota, when a request is added. It checks the queue and the

@@ -22,7 +22,7 @@ func TestPath(t *testing.T) {
 	}, &journal.Journal{})
 	for name, want := range map[string][]string{
 		"leaf": {"leaf", "middle", "top"}, "top": {"top"},
-		"cycle-1": {"cycle-1"}, "orphan": {"orphan"}, "missing": nil, "": nil,
+		"cycle-1": {"cycle-1"}, "orphan": {"orphan"}, "missing": {"missing"}, "": nil,
 	} {
 		if diff := cmp.Diff(want, tree.Path(name)); diff != "" {
 			t.Errorf("queue %q (-want +got):\n%s", name, diff)

@@ -147,7 +147,10 @@ func (t *Tree) Path(name string) []string {
 	if q := t.ByName[name]; q != nil {
 		return q.Path
 	}
-	return nil
+	if name == "" {
+		return nil
+	}
+	return []string{name} // The configuration may still have limits for it.
 }
 
 // Waiting returns the gangs in a queue that do not have their minimum in the snapshot, in the order in which they are scheduled.

@@ -23,14 +23,14 @@ func admissionIn(s *snapshot.Snapshot, g *snapshot.Gang) (a snapshot.Admission, 
 // inheritQueues adds the admissions of the waiting gangs that may replace such work. The decision checks how many of them do.
 func inheritQueues(s *snapshot.Snapshot) {
 	isNeeded := false
-	for _, v := range s.Vacancies {
+	for _, v := range s.Losses {
 		isNeeded = isNeeded || v.AwaitedMove
 	}
 	if !isNeeded {
 		return
 	}
 	for _, g := range s.Gangs {
-		if v := s.Vacancies[g.ReplacedBy()]; v.AwaitedMove && v.Admission.Queue != g.Queue && !g.HasRunningPods() {
+		if v := s.Losses[g.ReplacedBy()]; v.AwaitedMove && v.Admission.Queue != g.Queue && !g.HasRunningPods() {
 			v.Admission.Gang = g.ID
 			s.Admissions = append(s.Admissions, v.Admission)
 		}

@@ -47,12 +47,12 @@ type Memory struct {
 	InterruptedControllers stoppedControllers `json:"interruptedControllers,omitempty"`
 	// Relocations holds the moves whose replacements are not all running yet.
 	Relocations []*relocation `json:"relocations,omitempty"`
-	// NodeLosses has the workloads that may replace lost pods although their budget is spent. See snapshot.Snapshot.LostPods.
-	NodeLosses nodeLosses `json:"nodeLosses,omitempty"`
+	// Losses is keyed by snapshot.Gang.ReplacedBy. Vacancies and NodeLosses sum it up for earlier releases.
+	Losses     map[string]*Loss          `json:"losses,omitempty"`
+	Vacancies  map[string]formerVacancy  `json:"vacancies,omitempty"`
+	NodeLosses map[string]formerNodeLoss `json:"nodeLosses,omitempty"`
 	// ReplicaLosses is the field of the same name in snapshot.Snapshot.
 	ReplicaLosses map[string]time.Time `json:"replicaLosses,omitempty"`
-	// Vacancies has the workloads that may replace lost pods beyond their scaling limits.
-	Vacancies vacancies `json:"vacancies,omitempty"`
 	// Series holds the runtimes of recurring GPU workloads that declare no runtime.
 	Series map[string]Series `json:"series,omitempty"`
 
@@ -78,6 +78,7 @@ type Memory struct {
 	formerDefaultQueue string                    `unsaved:"the first snapshot turns it into the Admission of each gang"`
 	seenQueues         []*snapshot.Queue         `unsaved:"it only avoids needless updates of MissingQueues"`
 	spotNodes          []*snapshot.Node          `unsaved:"it is part of the last snapshot"`
+	endings            map[string]Ending         `unsaved:"it explains the difference to the last snapshot"`
 	hasSeenNodes       bool                      `unsaved:"each leader has its own first snapshot"`
 	hasNewAbsence      bool                      `unsaved:"it is reset within the same snapshot"`
 	isUrgent           bool                      `unsaved:"saving resets it"`

@@ -16,7 +16,7 @@ func (m *Memory) ObserveReplicas(s *snapshot.Snapshot, changed []*snapshot.Gang)
 			m.ReplicaLosses[g.ReplacedBy()] = s.Now
 		}
 	}
-	maps.DeleteFunc(m.ReplicaLosses, func(_ string, at time.Time) bool { return s.Now.Sub(at) > nodeLossRetention })
+	maps.DeleteFunc(m.ReplicaLosses, func(_ string, at time.Time) bool { return s.Now.Sub(at) > lossRetention })
 	if len(m.ReplicaLosses) > 0 {
 		s.ReplicaLosses = maps.Clone(m.ReplicaLosses)
 	}

@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -12,25 +13,15 @@ type successors struct {
 	Seen  int       `json:"seen,omitempty"`
 }
 
-// unseenSuccessors returns, for each workload with a loss, how many more pods have started than the last leader had counted when it saved
-// its state. Without them, a loss would excuse a second set of pods from the limits.
-func unseenSuccessors(s *snapshot.Snapshot, counted func(workload string) successors) map[string]int {
-	unseen := map[string]int{}
-	for _, g := range s.Gangs {
-		since := counted(g.ReplacedBy()).Since
-		if since.IsZero() {
-			continue
-		}
-		for _, p := range confirmedOnlyIn(g, nil) {
-			if p.Started.After(since) {
-				unseen[g.ReplacedBy()]++
-			}
-		}
+// unseen returns the pods of a workload's gangs that have started since the last leader saved its state. Without them, a loss would
+// excuse a second set of pods from the limits.
+func (s successors) unseen(gangs []*snapshot.Gang) (pods []*snapshot.Pod) {
+	for _, g := range gangs {
+		pods = append(pods, confirmedOnlyIn(g, nil)...)
 	}
-	for workload, started := range unseen {
-		unseen[workload] = max(0, started-counted(workload).Seen)
-	}
-	return unseen
+	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return s.Since.IsZero() || !p.Started.After(s.Since) })
+	slices.SortStableFunc(pods, func(a, b *snapshot.Pod) int { return a.Started.Compare(b.Started) })
+	return pods[min(max(0, s.Seen), len(pods)):]
 }
 
 // confirmedOnlyIn is like runningOnlyIn, but ignores the binds that the API server has not confirmed. Otherwise, a refused bind would look
@@ -39,7 +30,30 @@ func confirmedOnlyIn(g, other *snapshot.Gang) []*snapshot.Pod {
 	return onlyIn(g, other, func(p *snapshot.Pod) bool { return isRunning(p) && p.IsBound() })
 }
 
-// assumedPods counts the pods of a gang whose binds are not confirmed yet.
-func assumedPods(g *snapshot.Gang) int {
-	return len(onlyIn(g, nil, func(p *snapshot.Pod) bool { return isRunning(p) && !p.IsBound() }))
+// assumedPods returns the pods of some gangs whose binds are not confirmed yet.
+func assumedPods(gangs []*snapshot.Gang) (pods []*snapshot.Pod) {
+	for _, g := range gangs {
+		pods = append(pods, onlyIn(g, nil, func(p *snapshot.Pod) bool { return isRunning(p) && !p.IsBound() })...)
+	}
+	return pods
+}
+
+// runningOnlyIn returns the pods that run in one version of a gang, and not in another one, which may be nil.
+func runningOnlyIn(g, other *snapshot.Gang) []*snapshot.Pod { return onlyIn(g, other, isRunning) }
+
+func isRunning(p *snapshot.Pod) bool { return p.Node != "" && !p.Terminating }
+
+func onlyIn(g, other *snapshot.Gang, runs func(*snapshot.Pod) bool) (pods []*snapshot.Pod) {
+	runsInOther := map[string]bool{}
+	if other != nil {
+		for _, p := range other.Members {
+			runsInOther[p.UID] = runs(p)
+		}
+	}
+	for _, p := range g.Members {
+		if runs(p) && !runsInOther[p.UID] {
+			pods = append(pods, p)
+		}
+	}
+	return pods
 }

@@ -32,15 +32,14 @@ func TestSuccessorsAreCountedOnceAcrossACrash(t *testing.T) {
 	for want, running := range [][]int{{4, 7, 8, 9}, {4, 7, 8}, {4, 7}} {
 		m := Open(Memory{}, &v1alpha1.Config{})
 		observe := func(s, previous *snapshot.Snapshot) *snapshot.Snapshot {
-			m.AddVacancies(s, previous)
-			m.NodeLosses.AddTo(s, previous)
+			m.AddLosses(s, previous, func(string) Intent { return UnknownOwner })
 			return s
 		}
 		whole := observe(at(5, []int{1, 2, 3}, 4), nil)
 		observe(at(7, nil, 4, 7), observe(at(6, nil, 4), whole))
 		for range 2 {
 			s, workload := observe(at(10, nil, running...), nil), whole.Gangs[0].ReplacedBy()
-			if vacant, lost := s.Vacancies[workload].Pods, s.LostPods[workload]; vacant != want || lost != want {
+			if vacant, lost := len(s.Losses[workload].Untaken().Pods), s.Losses[workload].WithNodes(); vacant != want || lost != want {
 				t.Errorf("with %d running pods, %d may exceed the limits and %d the budget, want %d", len(running), vacant, lost, want)
 			}
 		}
@@ -75,9 +74,8 @@ func TestRefusedBindNeitherGrantsNorEndsAnExemption(t *testing.T) {
 			Nodes:  []*snapshot.Node{{Name: "new"}, {Name: "old", Cordoned: true}},
 			Limits: snapshot.ClusterLimits{MaxMonthlyCost: new(snapshot.Dollars(1))},
 		}
-		m.AddVacancies(s, previous)
-		m.NodeLosses.AddTo(s, previous)
-		if vacant, lost := s.Vacancies["g"].Pods, s.LostPods["g"]; vacant != step.exempt || lost != step.exempt {
+		m.AddLosses(s, previous, func(string) Intent { return UnknownOwner })
+		if vacant, lost := len(s.Losses["g"].Untaken().Pods), s.Losses["g"].WithNodes(); vacant != step.exempt || lost != step.exempt {
 			t.Errorf("%s: %d pods may exceed the limits and %d the budget, want %d", step.name, vacant, lost, step.exempt)
 		}
 		previous = s

@@ -1,0 +1,206 @@
+package limits
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/util/times"
+)
+
+// A queue can be above a scaling limit without having started anything, because the limit was lowered, other queues have left its nodes,
+// or a broken node is still billed. Its work must go on, and its priorities must apply. A pod that succeeds others therefore has a credit.
+
+// credit is what the predecessors of a pod counted against the limits of their queue.
+type credit struct {
+	amount
+	// groups has the node groups in which they ran. A successor may stay there even if the queue's list no longer includes them.
+	groups []string
+}
+
+// isCovered reports whether one of some credits pays for what a start adds to each of the limits that it exceeds.
+func (s *Starts) isCovered(queue, group string, more amount, exceeded []Exceeded, credits []credit) bool {
+	return slices.ContainsFunc(credits, func(c credit) bool {
+		covers := func(kind Kind) bool { return kind.measure(more) <= kind.measure(c.amount)+kind.roundingError() }
+		// Nodes cannot be divided, so a successor may always have one if it is like its predecessor's and costs no more.
+		isAsBefore := slices.Contains(c.groups, group) && covers(MaxHourlyCost)
+		isUncovered := func(e Exceeded) bool {
+			if e.AllowsNothing() {
+				return !covers(MaxHourlyCost)
+			}
+			return !covers(e.Kind) && (e.Kind.Unit() != Nodes || !isAsBefore)
+		}
+		return (isAsBefore || s.mayUse(queue, group)) && !slices.ContainsFunc(exceeded, isUncovered)
+	})
+}
+
+// startsOnCredit reports whether a credit pays for an arrival on an existing or booting node.
+func (s *Starts) startsOnCredit(a placement.Arrival) bool {
+	queue, credits := s.queueOf(a), s.evictionCredit(a)
+	if a.Gang != nil && !s.splitsRollout(a) {
+		credits = append(credits, s.creditsOf(a.Gang, s.decision.Loss(a.Gang), a.Pod, s.snapshot.NodeGroup(a.Node.Group))...)
+	}
+	return len(credits) > 0 && s.isCovered(queue, a.Node.Group, s.increase(a, queue, false), s.exceeded(a, a.Node.IsVacant()), credits)
+}
+
+// BuysOnCredit reports whether a credit pays for a new node for a pod, as far as the limits are not firm.
+func (s *Starts) BuysOnCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup) bool {
+	credits := s.creditsOf(g, s.decision.Loss(g).Only(s.leavesNoEmptyNode), pod, in)
+	if len(credits) == 0 {
+		return false
+	}
+	exceeded := slices.DeleteFunc(s.exceededOfQueues(s.pathOf(g.Queue), in, 1, s.usedForPurchase), func(e Exceeded) bool { return s.isFirm(e, g) })
+	return s.isCovered(g.Queue, in.Name, amountOfNodes(in, 1), exceeded, credits)
+}
+
+// leavesNoEmptyNode reports whether the credit of a lost pod may buy a node. A healthy node that it has left empty has to be used again or
+// terminated first, or the queue would pay for both.
+func (s *Starts) leavesNoEmptyNode(p snapshot.LostPod) bool {
+	n := s.snapshot.Node(p.Node)
+	return n == nil || p.WithNode || !n.Usable || len(stayingPods(n)) > 0
+}
+
+// TakeOnCredit is like Take for one node that a credit of a gang pays for. Only a firm limit refuses it.
+func (s *Starts) TakeOnCredit(g *gang.Info, queues []string, in *snapshot.NodeGroup) *Exceeded {
+	for _, e := range s.allExceeded(queues, in, 1) {
+		if s.isFirm(e, g) {
+			s.RetryAt = times.Earliest(s.RetryAt, s.withEnd(&e).Until)
+			return &e
+		}
+	}
+	s.Charge(queues, in, 1)
+	return nil
+}
+
+// isFirm reports whether a limit applies even to the successors in a gang. A credit makes up for what a queue already uses, and does not
+// buy a node that the queue could never have. For a service that has lost pods, such a rule in its Queue may be a slip.
+func (s *Starts) isFirm(e Exceeded, g *gang.Info) bool {
+	if e.Queue == "" || e.Kind.Unit() == NodesPerHour {
+		return true
+	}
+	isInQueue := e.Source == InAnnotation || s.snapshot.Queue(e.Queue) == nil
+	mayBeSlip := isInQueue && g.IsReplica() && len(s.decision.Loss(g).Pods) > 0
+	return e.IsExceededAlone() && !mayBeSlip
+}
+
+// creditsOf returns the credits that a waiting pod has for a node of a group.
+func (s *Starts) creditsOf(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, in *snapshot.NodeGroup) []credit {
+	return slices.Concat(s.headCredit(g, pod, in), s.lossCredit(g, loss, pod, in), s.rolloutCredit(g, pod, in))
+}
+
+// evictionCredit returns what this decision has saved the queue of a pod that is moved, or that preempts work of that queue.
+func (s *Starts) evictionCredit(a placement.Arrival) (credits []credit) {
+	add := func(group string) {
+		credits = append(credits, credit{amount{}.plus(s.used(s.queueOf(a)).growth.seenFrom(a.Node.Group), -1), []string{group}})
+	}
+	if from := s.snapshot.Node(a.Pod.Node); from != nil && !s.isSuperseded(gangOf(s.snapshot, a.Pod)) {
+		add(from.Group)
+	}
+	if s.evictsOwnWork(a, func(g *snapshot.Gang) bool { return g.End == nil && !s.isSuperseded(g) }) {
+		add(a.Node.Group)
+	}
+	return credits
+}
+
+// evictsOwnWork reports whether the decision evicts one of some gangs of the same queue from a node for an arrival there.
+func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang) bool) bool {
+	return slices.ContainsFunc(a.Node.Pods, func(p *snapshot.Pod) bool {
+		g := s.snapshot.Gang(p.Gang)
+		return g != nil && g.Queue == s.queueOf(a) && counts(g) && s.decision.IsEvictedFor(p, a.Pod.Gang)
+	})
+}
+
+// headCredit lets the head or the submitter of a running gang have a node without GPUs, or any place that costs nothing. The gang's GPUs
+// would otherwise be paid for in vain.
+func (s *Starts) headCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup) []credit {
+	if pod.Request.MilliGPU > 0 || g.Allocated.MilliGPU == 0 || !s.decision.IsExempt(g, pod, SpentBudget) {
+		return nil
+	}
+	credits := []credit{{groups: []string{in.Name}}}
+	if node := amountOfNodes(in, 1); node.milliGPU == 0 {
+		credits = append(credits, credit{amount: node})
+	}
+	return credits
+}
+
+// lossCredit returns the credits of a pod that replaces a lost one. The first successor on a new node has to pay for all of it, so it gets
+// the credit of the others that will fit there.
+func (s *Starts) lossCredit(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, in *snapshot.NodeGroup) []credit {
+	if len(loss.Pods) == 0 {
+		return nil
+	}
+	_, open := loss.Split(s.placedBeside(pod, s.decision.Relatives(g)...))
+	together := []*snapshot.Pod{pod}
+	for len(together) < len(open.Pods) && pod.Request.Times(int64(len(together)+1)).FitsIn(roomOnNewNode(in)) {
+		together = append(together, pod)
+	}
+	var own credit
+	replaced, _ := open.Split(together)
+	for _, p := range replaced.Pods {
+		own = credit{own.plus(s.paidBy(p), 1), append(own.groups, p.NodeGroup)}
+	}
+	switch {
+	case len(replaced.Pods) == 0:
+		return nil
+	case slices.Contains(own.groups, in.Name):
+		return []credit{own, {s.lostTogether(replaced, in.Name), own.groups}}
+	}
+	return []credit{own}
+}
+
+// lostTogether returns what a whole queue stops paying for the nodes of a loss, and has not spent again. Two services that have shared a
+// node can thus buy another one, and so can the first pod that a drain evicts.
+func (s *Starts) lostTogether(loss snapshot.Loss, group string) (saved amount) {
+	queue := loss.Admission.Queue
+	for _, other := range s.snapshot.Losses {
+		isSameEvent := other.Admission.Queue == queue && other.LostAt.Sub(loss.LostAt).Abs() < snapshot.PodCreationTimeout
+		for _, p := range other.Pods {
+			if isSameEvent && !p.IsTaken && p.NodeGroup == group {
+				saved = saved.plus(s.paidBy(p), 1)
+			}
+		}
+	}
+	saved = saved.plus(s.used(queue).growth.beyond(amount{}), -1)
+	if n := s.snapshot.Node(loss.Pods[0].Node); n != nil && n.Cordoned && n.Group == group {
+		saved = saved.plus(s.chargeOf(queue, n, s.touch(n).staying), 1)
+	}
+	for _, n := range s.unusedNodes() {
+		if _, buyers := s.buyerOf(n); slices.Contains(buyers, queue) {
+			saved = saved.plus(s.wholeOf(n, s.tariff.Bill(n)), -1)
+		}
+	}
+	return saved
+}
+
+// unusedNodes returns the nodes that are on their way, and the usable ones that are empty.
+func (s *Starts) unusedNodes() (nodes []*snapshot.Node) {
+	for _, n := range s.nodes.Upcoming {
+		nodes = append(nodes, n.Node)
+	}
+	for _, n := range s.nodes.Notable {
+		if n.Usable && !n.RunsWork() {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// placedBeside returns the pods of some gangs that the decision has placed, except one.
+func (s *Starts) placedBeside(pod *snapshot.Pod, gangs ...*gang.Info) (pods []*snapshot.Pod) {
+	for _, g := range gangs {
+		for _, c := range s.nodes.PlacedSince(0, g.ID) {
+			if c.Pod != pod {
+				pods = append(pods, c.Pod)
+			}
+		}
+	}
+	return pods
+}
+
+func roomOnNewNode(g *snapshot.NodeGroup) snapshot.Resources {
+	if g.Template == nil {
+		return snapshot.Resources{}
+	}
+	return g.Template.Free()
+}

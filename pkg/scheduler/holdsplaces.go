@@ -1,0 +1,173 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/billing"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// holdPlaces adds the holds of the workloads that have lost pods, or are losing them to an interruption in this decision.
+func (hs *holds) holdPlaces() {
+	hs.places = slices.DeleteFunc(slices.Clone(hs.keptPlaces), func(p *keptPlace) bool { return len(p.held.Pods) == 0 })
+	for _, e := range hs.evictions {
+		if g := e.Gang; e.Interrupted && g.End == nil && !g.IsNeverRestarted {
+			loss, tariff := snapshot.Loss{Admission: snapshot.Admission{Queue: g.Queue}}, billing.NewTariff(hs.snapshot)
+			for _, p := range e.Pods {
+				loss.Pods = append(loss.Pods, tariff.Lose(p))
+			}
+			hs.places = append(hs.places, &keptPlace{workload: g.ReplacedBy(), awaited: g, held: loss})
+		}
+	}
+	for k, p := range hs.places {
+		hs.requeueAt(p.until)
+		yieldsTo := func(item *queue.Item) bool { return hs.yieldsPlace(p, item, snapshot.Resources{}) }
+		hs.all = append(hs.all, hold{p.awaited, limits.PlaceHolds, yieldsTo, func(found *facts.Result) bool {
+			open := hs.stillOpen(p, p.held)
+			if len(open.Pods) == 0 {
+				return false
+			}
+			earlier := hs.heldAgainst(found.Item, hs.places[:k])
+			return hs.crowdsOutOfQueue(found, open, earlier) || (hs.market != nil && hs.market.Limits.CrowdsOutOfCluster(found.Placed, open, earlier))
+		}})
+	}
+}
+
+// stillOpen returns the part of a workload's loss for which the decision has not found capacity.
+func (hs *holds) stillOpen(p *keptPlace, loss snapshot.Loss) snapshot.Loss {
+	var served []*snapshot.Pod
+	for _, g := range p.gangs {
+		o := hs.outcomes[g]
+		if hs.hasGivenWay(g) || (o != nil && o.Result.Holds && len(o.Result.Placed) < len(o.Result.Item.Pods)) {
+			served = append(served, g.Lacking()...) // The autoscaler's nodes, for example, are not in the model.
+			continue
+		}
+		for _, c := range hs.nodes.PlacedSince(0, g.ID) {
+			served = append(served, c.Pod)
+		}
+	}
+	_, open := loss.Split(served)
+	return open
+}
+
+// hasGivenWay reports whether the decision has chosen to stop the rest of a gang.
+func (hs *holds) hasGivenWay(g *gang.Info) bool {
+	isInterrupted := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
+	return len(g.Running) > 0 && hs.victims.OfGang[g.ID] >= len(g.Running) && !slices.ContainsFunc(hs.evictions, isInterrupted)
+}
+
+// heldAgainst returns the open losses for which an item that has just been charged has to leave room.
+func (hs *holds) heldAgainst(item *queue.Item, places []*keptPlace) (losses []snapshot.Loss) {
+	for _, p := range places {
+		if !hs.yieldsPlace(p, item, snapshot.Resources{}) {
+			losses = append(losses, hs.stillOpen(p, p.held))
+		}
+	}
+	return losses
+}
+
+// yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's
+// request that does not count for its queue yet.
+func (hs *holds) yieldsPlace(p *keptPlace, item *queue.Item, uncharged snapshot.Resources) bool {
+	g, holder := item.Gang, p.holder()
+	if g.ReplacedBy() == p.workload {
+		return true
+	}
+	// A loss of this very decision is not recorded yet, so it would keep its credit although its room is gone.
+	if holder.NonPreemptible || g.NeverPreempts || p.held.LostAt.IsZero() {
+		return false
+	}
+	own, other := hs.queues.Of(g.Queue), hs.queues.Of(holder.Queue)
+	if own == other {
+		return g.OutranksInQueue(holder.Gang) && hs.hasPassed(p.held.StartedAt.Add(own.MinRuntime))
+	}
+	branch, rival := queue.Branches(own, other)
+	if branch == nil || item.Request.MilliGPU == 0 {
+		return false
+	}
+	for q := own; q != branch.Parent; q = q.Parent {
+		if q.Allocated.Add(uncharged).MilliGPU > q.Quota.Of(snapshot.GPU) {
+			return false
+		}
+	}
+	hasBorrowed := rival.Allocated.Add(p.held.Request()).MilliGPU > rival.Quota.Of(snapshot.GPU)
+	return hasBorrowed && hs.hasPassed(p.held.StartedAt.Add(preempt.ReclaimMinRuntime(own, other)))
+}
+
+// crowdsOutOfQueue reports whether a result has used room that a loss needs within any limit of a queue, given that the earlier losses get
+// theirs.
+func (hs *holds) crowdsOutOfQueue(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+	item := found.Item
+	return hs.queues.CrowdsOut(item, loss, earlier) ||
+		(hs.market != nil && hs.market.Limits.CrowdsOutOfQueue(item.Gang.Queue, found.Placed, loss, earlier))
+}
+
+// takeCredits ends the credits of the workloads whose room a result has been allowed to use.
+func (hs *holds) takeCredits(found *facts.Result) {
+	earlier := hs.heldAgainst(found.Item, hs.places)
+	for _, p := range hs.keptPlaces {
+		open := hs.stillOpen(p, hs.snapshot.Losses[p.workload].Untaken())
+		if !hs.yieldsPlace(p, found.Item, snapshot.Resources{}) { // Its held pods are among the earlier ones.
+			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(p.held.Pods, lost) })
+		}
+		switch before := hs.takenLosses; {
+		case len(open.Pods) == 0, p.workload == found.Item.Gang.ReplacedBy(), slices.Contains(before, p.workload):
+		case hs.crowdsOutOfQueue(found, open, earlier):
+			hs.takenLosses = append(slices.Clip(before), p.workload)
+			hs.journal.Record(func() { hs.takenLosses = before })
+		default:
+			earlier = append(earlier, open)
+		}
+	}
+}
+
+// heldNodes returns the usable nodes on which lost pods ran that an item must leave room for, with the reservation for each. If the item is
+// nil, all held pods count.
+func (hs *holds) heldNodes(item *queue.Item) map[*placement.Node]placement.Reservation {
+	if len(hs.places) == 0 {
+		return nil
+	}
+	held := map[*placement.Node]placement.Reservation{}
+	for _, p := range hs.places {
+		isMoving := func(r *snapshot.Relocation) bool { return r.Owner == p.workload || r.Owner == p.held.Owner.UID }
+		if slices.ContainsFunc(hs.snapshot.Relocations, isMoving) || (item != nil && hs.yieldsPlace(p, item, item.Request)) {
+			continue
+		}
+		for _, lost := range hs.stillOpen(p, p.held).Pods {
+			n := hs.nodes.ByName[lost.Node]
+			if n == nil || lost.WithNode {
+				continue
+			}
+			r := cmp.Or(held[n], placement.Reservation{Gang: p.holder(), LeftOver: n.FreeSoon()})
+			if lost.Request.FitsIn(r.LeftOver) {
+				r.LeftOver = r.LeftOver.Sub(lost.Request)
+				held[n] = r
+			}
+		}
+	}
+	return held
+}
+
+// closeNodes reserves the nodes that are held against an item, so that it looks for capacity elsewhere. The caller has to unreserve them.
+// It also returns one of the gangs for which they are held.
+func (hs *holds) closeNodes(item *queue.Item) (closed []*placement.Node, holder *gang.Info) {
+	held := hs.heldNodes(item)
+	if len(held) == 0 {
+		return nil, nil
+	}
+	for _, n := range slices.SortedFunc(maps.Keys(held), func(a, b *placement.Node) int { return cmp.Compare(a.Name, b.Name) }) {
+		if n.Reservation == nil {
+			hs.nodes.Reserve(n, held[n])
+			closed, holder = append(closed, n), held[n].Gang
+		}
+	}
+	return closed, holder
+}

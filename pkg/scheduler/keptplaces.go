@@ -1,0 +1,91 @@
+package scheduler
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// A workload that has lost pods of its minimum keeps its place. Its gangs go first as soon as they can be scheduled, and a hold bridges
+// the time in which they cannot: while the old pods terminate, while the new ones are created, and while the cloud has no nodes.
+
+// keptPlace is a loss as one decision sees it.
+type keptPlace struct {
+	workload string
+	// gangs has the gangs that can replace the lost pods, the oldest first.
+	gangs []*gang.Info
+	// awaited is the first of them that lacks its minimum, or nil.
+	awaited *gang.Info
+	// held has the lost pods for which room is held, and until is when that ends.
+	held  snapshot.Loss
+	until time.Time
+}
+
+// findKeptPlaces assigns the lost pods to the gangs that replace them. Like checkRunning, it replaces these gangs in a copy of the snapshot.
+func (s *Scheduler) findKeptPlaces() (places []*keptPlace) {
+	if len(s.snapshot.Losses) == 0 {
+		return nil
+	}
+	s.snapshot = new(*s.snapshot)
+	s.snapshot.Gangs = slices.Clone(s.snapshot.Gangs)
+	s.slips = map[snapshot.GangID]slip{}
+	gangs := map[string][]*gang.Info{}
+	for _, g := range s.ordered {
+		if _, hasLoss := s.snapshot.Losses[g.ReplacedBy()]; hasLoss && mayReplacePods(g) {
+			gangs[g.ReplacedBy()] = append(gangs[g.ReplacedBy()], g)
+		}
+	}
+	for _, workload := range slices.Sorted(maps.Keys(s.snapshot.Losses)) {
+		slices.SortStableFunc(gangs[workload], func(a, b *gang.Info) int { return a.Created.Compare(b.Created) })
+		s.forgiveSlips(s.snapshot.Losses[workload].Untaken(), gangs[workload])
+		places = append(places, s.keepPlace(workload, gangs[workload]))
+	}
+	return places
+}
+
+// mayReplacePods leaves out the gangs that end with their pods.
+func mayReplacePods(g *gang.Info) bool {
+	return !g.Deleted && (!g.IsSinglePod() || len(g.Missing) > 0)
+}
+
+// keepPlace gives each gang of a workload as much of the loss as its minimum needs now. A lowered minimum therefore frees the rest at once.
+func (s *Scheduler) keepPlace(workload string, gangs []*gang.Info) *keptPlace {
+	loss, now := s.snapshot.Losses[workload], s.snapshot.Now
+	p := &keptPlace{workload: workload, gangs: gangs, held: loss, until: loss.HeldUntil()}
+	p.held.Pods = nil
+	rest := loss.Only(func(lost snapshot.LostPod) bool { return lost.KeepsPlace })
+	for k, g := range gangs {
+		var own snapshot.Loss
+		if own, rest = rest.Split(g.Lacking()); len(own.Pods) == 0 || g.Queue != loss.Admission.Queue {
+			continue
+		}
+		isHeld := now.Before(p.until) && g.PreemptedFor == ""
+		marked, needed := *g.Gang, gang.Sum(g.Lacking())
+		hasGrown := len(g.Running) == 0 && needed.Dominant().Of(needed) > needed.Dominant().Of(own.Request())
+		marked.Place.IsFirst, marked.Place.IsHeld = true, isHeld && !hasGrown
+		s.replaceGang(&marked)
+		if gangs[k] = s.gangs[g.ID]; isHeld {
+			p.awaited, p.held.Pods = cmp.Or(p.awaited, gangs[k]), append(p.held.Pods, own.Pods...)
+		}
+	}
+	if expectsNewGangs := len(gangs) == 0 || gangs[0].Kind == "Pod"; expectsNewGangs && now.Before(loss.ExpectedUntil) && len(rest.Pods) > 0 {
+		p.held.Pods, p.until = append(p.held.Pods, rest.Pods...), loss.ExpectedUntil
+	}
+	return p
+}
+
+// holder returns a gang with the name and the rights of the workload, even if none exists at the moment.
+func (p *keptPlace) holder() *gang.Info {
+	if p.awaited != nil {
+		return p.awaited
+	}
+	owner, a := p.held.Owner, p.held.Admission
+	return &gang.Info{Gang: &snapshot.Gang{
+		Kind: owner.Kind, Namespace: owner.Namespace, Name: owner.Name, Queue: a.Queue, Priority: a.Priority, NonPreemptible: a.NonPreemptible,
+		Place: snapshot.KeptPlace{IsFirst: true, IsHeld: true},
+	}}
+}

@@ -1,0 +1,202 @@
+package memory
+
+import (
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/billing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
+	"github.com/capmgr/capmgr/pkg/workload/containers"
+)
+
+// A running pod that goes away is lost, whatever the cause, unless it is known that nobody wants it back.
+
+// Ending is how the program of a pod has ended by itself.
+type Ending int
+
+// These are the values of Ending.
+const (
+	Succeeded Ending = iota + 1
+	Failed
+)
+
+// RecordEnding tells the next snapshot why a pod is missing from it.
+func (m *Memory) RecordEnding(uid string, e Ending) {
+	if m.endings == nil {
+		m.endings = map[string]Ending{}
+	}
+	m.endings[uid] = e
+}
+
+// gangChange is a gang in two consecutive snapshots. after is nil if the gang is gone.
+type gangChange struct {
+	*Memory
+	previous, current *snapshot.Snapshot
+	before, after     *snapshot.Gang
+	tariff            *billing.Tariff
+	intentOf          func(uid string) Intent
+}
+
+// record updates the loss of the gang's workload.
+func (c *gangChange) record() {
+	workload := c.before.ReplacedBy()
+	if c.endsWorkload() {
+		delete(c.Losses, workload)
+		return
+	}
+	c.Losses[workload].editPods(c.noteDeparture)
+	left := slices.DeleteFunc(confirmedOnlyIn(c.before, c.after), c.isUnwanted)
+	if len(left) == 0 {
+		return
+	}
+	if c.isPreempted() {
+		c.giveAway()
+		return
+	}
+	keepsPlace, lost := c.keepsPlace(left), make([]snapshot.LostPod, len(left))
+	for k, p := range left {
+		lost[k] = c.tariff.Lose(p)
+		lost[k].WithNode, lost[k].KeepsPlace, lost[k].GoneAt = c.losesNode(p), keepsPlace, c.goneAt(p)
+	}
+	// A new attempt without a place is new work, and gets no credit either.
+	goesOn := c.before.IsReplica() || (c.after != nil && c.after.HasRunningPods())
+	if keepsPlace || goesOn || slices.ContainsFunc(c.before.Members, c.losesNode) {
+		c.addLostPods(c.previous, c.before, c.current.Now, lost)
+	}
+}
+
+// endsWorkload reports whether the workload wants no more pods. Only a Ray workload keeps its gang while it has none, so the absence of
+// any other gang proves nothing.
+func (c *gangChange) endsWorkload() bool {
+	switch g := c.before; {
+	case g.IsSinglePod() && g.Controller == "":
+		return true
+	case c.after == nil:
+		return g.Kind == "RayCluster" || g.Kind == "RayJob"
+	}
+	return c.after.ReplacedBy() == c.after.UID && hasStopped(c.after)
+}
+
+// hasStopped reports whether a gang is deleted, has finished, or is suspended until its owner resumes it.
+func hasStopped(g *snapshot.Gang) bool {
+	return g.Deleted || g.End != nil || (g.Suspended && !g.Ray.SuspendedByCapmgr)
+}
+
+// isUnwanted reports whether a pod that has left needs no successor.
+func (c *gangChange) isUnwanted(p *snapshot.Pod) bool {
+	controller := metav1.GetControllerOfNoCopy(p.Object)
+	switch {
+	case c.endings[p.UID] == Succeeded:
+		return true
+	case controller != nil && c.intentOf(string(controller.UID)) == Suspends:
+		return true
+	case c.losesNode(p):
+		return false
+	case c.before.IsSinglePod() && p.Irreplaceable && c.before.PodOwner.Kind != "Job": // Its controller may be done with it.
+		return true
+	case c.after == nil, c.before.IsSinglePod():
+		return c.intentOf(c.before.ReplacedBy()) == UnknownOwner
+	}
+	return !missesPods(c.after) // Otherwise, the gang may just have shrunk.
+}
+
+// missesPods reports whether a gang is below its minimum, or a service has fewer workers than it asks for.
+func missesPods(g *snapshot.Gang) bool {
+	return !g.HasRunningPods() || slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
+		wanted := grp.Min
+		if g.IsReplica() && grp.Workers != nil {
+			wanted = max(wanted, grp.Workers.Replicas*grp.Workers.Hosts)
+		}
+		return len(onlyIn(g, nil, func(p *snapshot.Pod) bool { return p.Group == grp.Name && isRunning(p) })) < wanted
+	})
+}
+
+// isPreempted reports whether the pods leave in favor of another gang.
+func (c *gangChange) isPreempted() bool {
+	if c.after != nil {
+		return c.after.PreemptedFor != "" || c.after.LostPods.At.After(c.before.LostPods.At) || c.after.LostPods.Pods > c.before.LostPods.Pods
+	}
+	controller := metav1.GetControllerOfNoCopy(c.before.Members[0].Object)
+	return controller != nil && !c.StoppedControllers[controller.UID].At.Before(c.previous.Now.Truncate(time.Second))
+}
+
+// giveAway handles the earlier losses of a gang that is stopped for others. It stays first in its queue if it has merely run out of time.
+func (c *gangChange) giveAway() {
+	l := c.Losses[c.before.ReplacedBy()]
+	if l == nil || c.before.Kind == "Pod" || (c.after != nil && c.after.HasRunningPods()) {
+		return
+	}
+	hasTimedOut := !c.before.BelowMinimumSince.IsZero() && (c.before.HasBelowMinimumGrace || !c.current.Now.Before(l.HeldUntil()))
+	l.editPods(func(p *snapshot.LostPod) { p.IsTaken, p.KeepsPlace = true, p.KeepsPlace && hasTimedOut })
+}
+
+// keepsPlace reports whether the successors of some pods go before waiting work, and notes who was to blame for the loss.
+func (c *gangChange) keepsPlace(left []*snapshot.Pod) bool {
+	g, l, now := c.before, c.lossOf(c.before), c.current.Now
+	hasWorked := (!g.NeverWorked || g.Health == snapshot.Running) && g.Ray.Program.AwaitsGroupSince.IsZero() && !isPartlyBound(g)
+	isLoop := c.Exits[workloadKey(g)].Repeats || (g.Health == snapshot.Failing && g.Failure.Kind != snapshot.Exited)
+	hasFailed := !slices.ContainsFunc(left, c.losesNode) && (isLoop || c.hasFailed(left, l))
+	if hasFailed {
+		l.FailedAt = now
+	} else if hasWorked {
+		l.DisturbedAt = now
+		return true
+	}
+	wasDisturbed := l.DisturbedAt.After(startOf(g))
+	if isLoop { // The other pods of a training often crash until a lost one is back.
+		return wasDisturbed && !g.IsSinglePod() && len(l.Pods) > 0
+	}
+	return wasDisturbed || (hasWorked && now.Sub(startOf(g)) >= containers.LongRun)
+}
+
+func isPartlyBound(g *snapshot.Gang) bool { return !g.BelowMinimumSince.IsZero() && !g.WasComplete }
+
+// hasFailed reports whether some pods leave because the program has failed. An operator may then delete the healthy ones too.
+func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {
+	g := c.after
+	isRetried := g != nil && g.Kind == "RayJob" && !g.AwaitsRestart() && (g.Finishing || g.Ray.Cluster.UID != c.before.Ray.Cluster.UID)
+	followsFailure := !c.before.IsSinglePod() && c.current.Now.Sub(l.FailedAt) < snapshot.PodCreationTimeout
+	return isRetried || followsFailure || slices.ContainsFunc(left, func(p *snapshot.Pod) bool { return p.Failing || c.endings[p.UID] == Failed })
+}
+
+func (c *gangChange) losesNode(p *snapshot.Pod) bool {
+	return p.Node != "" && isGoing(c.current.Node(p.Node))
+}
+
+// isGoing reports whether a node is gone, is being drained, or has failed in whole or in part.
+func isGoing(n *snapshot.Node) bool {
+	return n == nil || n.Cordoned || !n.NotReadySince.IsZero() || n.Interruption != "" || n.DriverError != "" || len(n.UnhealthyGPUs) > 0
+}
+
+// goneAt estimates when a pod will have terminated. On a node that hangs, that happens only when the node is removed.
+func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
+	at := c.current.Now
+	if p = memberOf(c.after, p.UID); p == nil {
+		return at
+	}
+	if n := c.current.Node(p.Node); n != nil && !n.NotReadySince.IsZero() {
+		at = at.Add(c.current.Limits.UnreadyNodeTimeout)
+	}
+	return times.Latest(at, times.Earliest(p.TerminatesBy, at.Add(snapshot.PlaceTimeout)))
+}
+
+// noteDeparture replaces that estimate when the pod is gone.
+func (c *gangChange) noteDeparture(p *snapshot.LostPod) {
+	if memberOf(c.before, p.UID) != nil && memberOf(c.after, p.UID) == nil {
+		p.GoneAt = c.current.Now
+	}
+}
+
+// memberOf returns a pod of a gang, or nil if there is no such pod or gang.
+func memberOf(g *snapshot.Gang, uid string) *snapshot.Pod {
+	if g == nil {
+		return nil
+	}
+	if k := slices.IndexFunc(g.Members, func(p *snapshot.Pod) bool { return p.UID == uid }); k >= 0 {
+		return g.Members[k]
+	}
+	return nil
+}
