@@ -120,26 +120,11 @@ func (d *Doctor) gpuNodeKinds(ctx context.Context) (kinds []nodeKind) {
 }
 
 // affordableGPUs returns the GPUs of the whole nodes that some limits allow, if the kinds are bought in their order.
-func affordableGPUs(settings []limits.Settings, kinds []nodeKind) (gpus int64) {
-	var cost int64
-	for _, kind := range kinds {
-		nodes := int64(1_000_000) // This stands for any number.
-		for k := range settings {
-			l := &settings[k]
-			if most, isSet := l.MaxNodes[kind.group]; isSet {
-				nodes = min(nodes, int64(most))
-			}
-			if l.MaxGPUs != nil {
-				nodes = min(nodes, (*l.MaxGPUs-gpus)/kind.gpus)
-			}
-			if l.MaxHourlyCost != nil && kind.price > 0 {
-				nodes = min(nodes, (int64(*l.MaxHourlyCost)-cost)/kind.price)
-			}
-			if l.Excludes(kind.group) {
-				nodes = 0
-			}
-		}
-		gpus, cost = gpus+nodes*kind.gpus, cost+nodes*kind.price
+func affordableGPUs(settings []limits.Settings, kinds []nodeKind) int64 {
+	groups := make([]*snapshot.NodeGroup, len(kinds))
+	for k, kind := range kinds {
+		node := &snapshot.Node{Allocatable: snapshot.Resources{MilliGPU: 1000 * kind.gpus}}
+		groups[k] = &snapshot.NodeGroup{Name: kind.group, Price: snapshot.Dollars(kind.price), Template: node}
 	}
-	return gpus
+	return limits.AffordableGPUs(settings, groups)
 }

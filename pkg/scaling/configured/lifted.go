@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // LiftedDefaults returns a warning if the scaling section of a queue sets only preferences, and thereby lifts the default limits. It returns
@@ -40,12 +41,7 @@ func AllLiftedDefaults(config *v1alpha1.Config) (warnings []string) {
 	return warnings
 }
 
-func limitsIn(s *v1alpha1.Scaling) []string {
-	return fieldsSet(map[string]bool{
-		"maxGPUs": s.MaxGPUs != nil, "maxNodes": len(s.MaxNodes) > 0, "maxHourlyCost": s.MaxHourlyCost != nil,
-		"maxMonthlyCost": s.MaxMonthlyCost != nil, "maxNewNodesPerHour": s.MaxNewNodesPerHour != nil,
-	})
-}
+func limitsIn(s *v1alpha1.Scaling) []string { return limits.FieldsOf(new(purchaseLimits(s))) }
 
 func fieldsSet(isSet map[string]bool) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(isSet)), func(field string) bool { return !isSet[field] })

@@ -17,12 +17,15 @@ type amount struct {
 	requestedMilliGPU int64
 }
 
+// amountOf returns the amount for some resources of nodes.
+func amountOf(r snapshot.Resources) amount { return amount{milliGPU: r.MilliGPU} }
+
 // amountOfNodes returns the amount for whole nodes that already exist.
-func amountOfNodes(g *snapshot.NodeGroup, count int) amount {
-	a := amount{cost: g.Price * snapshot.Dollars(count), nodes: count, nodesInGroup: count}
+func amountOfNodes(g *snapshot.NodeGroup, count int) (a amount) {
 	if g.Template != nil {
-		a.milliGPU = g.Template.Allocatable.MilliGPU * int64(count)
+		a = amountOf(g.Template.Allocatable.Times(int64(count)))
 	}
+	a.cost, a.nodes, a.nodesInGroup = g.Price*snapshot.Dollars(count), count, count
 	return a
 }
 
@@ -33,9 +36,9 @@ func amountOfPurchase(g *snapshot.NodeGroup, count int) amount {
 	return a
 }
 
-// amountOfShare returns the amount for a part of a node, in millionths, that has a given price.
-func amountOfShare(g *snapshot.NodeGroup, share int64, price snapshot.Dollars) amount {
-	return amount{milliGPU: billing.Scale(amountOfNodes(g, 1).milliGPU, share, snapshot.WholeNode), cost: price}
+// share returns a fraction of the resources of a node, at a given price.
+func (a amount) share(part, whole int64, price snapshot.Dollars) amount {
+	return amount{milliGPU: billing.Scale(a.milliGPU, part, whole), cost: price}
 }
 
 // larger returns the larger of two amounts in each respect.

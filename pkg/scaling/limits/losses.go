@@ -12,7 +12,7 @@ func (l *Account) paidBy(p snapshot.LostPod) amount {
 	if g == nil {
 		return amount{}
 	}
-	return amountOfShare(g, p.Share, p.Hourly)
+	return amountOfNodes(g, 1).share(p.Share, snapshot.WholeNode, p.Hourly)
 }
 
 // CrowdsOutOfQueue reports whether some placements of a queue have used room within its scaling limits that a loss needs, given that the

@@ -121,9 +121,8 @@ func (l *Account) divide(n *snapshot.Node, pods []*snapshot.Pod) (gangs []occupa
 			k, gangs = len(gangs), append(gangs, occupant{gang: g})
 		}
 		o, part := &gangs[k], parts[at]
-		o.pays.cost += part.Hourly()
 		// The ledger counts physical GPUs, whereas a limit counts each slice of one.
-		o.pays.milliGPU += billing.Scale(whole.milliGPU, part.Held.MilliGPU+part.Free.MilliGPU, max(1, bill.MilliGPU))
+		o.pays = o.pays.plus(whole.share(part.Held.MilliGPU+part.Free.MilliGPU, max(1, bill.MilliGPU), part.Hourly()), 1)
 		o.pays.requestedMilliGPU += p.Request.MilliGPU
 		o.pods++
 		o.whole = o.pods == len(g.Members)
@@ -134,7 +133,7 @@ func (l *Account) divide(n *snapshot.Node, pods []*snapshot.Pod) (gangs []occupa
 // wholeOf returns the GPUs and the price with which a node counts against the limits.
 func (l *Account) wholeOf(n *snapshot.Node, bill billing.Bill) amount {
 	t := l.termsOf(n)
-	whole := amount{milliGPU: max(t.milliGPU, n.Allocatable.MilliGPU)}
+	whole := larger(amountOf(n.Allocatable), amount{milliGPU: t.milliGPU})
 	if !t.isReserved {
 		whole.cost = bill.Hourly
 	}

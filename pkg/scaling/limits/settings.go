@@ -2,6 +2,7 @@ package limits
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"time"
 
@@ -128,4 +129,47 @@ func (l *Account) SettingsAlong(path []string) []Settings {
 		u.limits = slices.AppendSeq([]Settings{}, SettingsOf(l.snapshot, path))
 	}
 	return u.limits
+}
+
+// FieldsOf returns the names of the limits that are set, in alphabetical order.
+func FieldsOf(l *snapshot.PurchaseLimits) (fields []string) {
+	groups := slices.AppendSeq([]string{""}, maps.Keys(l.MaxNodes))
+	for kind := range NumKinds {
+		if slices.ContainsFunc(groups, func(group string) bool { _, isSet := kind.OfQueue(l, group); return isSet }) {
+			fields = append(fields, kind.Field())
+		}
+	}
+	slices.Sort(fields)
+	return fields
+}
+
+// TooLowFor returns the kinds of limits under which no nodes could hold a request.
+func (l *Settings) TooLowFor(request snapshot.Resources) (kinds []Kind) {
+	for kind := range NumKinds {
+		if allowed, isSet := kind.OfQueue(&l.PurchaseLimits, ""); isSet && allowed < kind.measure(amountOf(request)) {
+			kinds = append(kinds, kind)
+		}
+	}
+	return kinds
+}
+
+// AffordableGPUs returns the GPUs of the whole nodes that some settings allow, if the groups are bought in their order.
+func AffordableGPUs(settings []Settings, groups []*snapshot.NodeGroup) int64 {
+	var bought tally
+	for _, g := range groups {
+		nodes := int64(1_000_000) // This stands for any number.
+		for k := range settings {
+			for kind := range NumKinds {
+				allowed, isSet := kind.OfQueue(&settings[k].PurchaseLimits, g.Name)
+				if each := kind.measure(amountOfNodes(g, 1)); isSet && each > 0 {
+					nodes = min(nodes, (allowed-kind.measure(bought.seenFrom(g.Name)))/each)
+				}
+			}
+			if settings[k].Excludes(g.Name) {
+				nodes = 0
+			}
+		}
+		bought.add(g, int(nodes))
+	}
+	return bought.milliGPU / 1000
 }

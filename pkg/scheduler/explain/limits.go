@@ -26,9 +26,10 @@ func queueSetting(l *queue.Exceeded) message.Text {
 // exceedsLimitAdvice names the limit that a gang exceeds, and the limits on purchases that would stop it next.
 func (x *Explainer) exceedsLimitAdvice(g *snapshot.Gang, l *queue.Exceeded) message.Text {
 	var next []message.Text
-	for settings := range limits.SettingsOf(x.Snapshot, x.Queues.ByName[g.Queue].Path) {
-		if l.Resource == snapshot.GPU && settings.MaxGPUs != nil && *settings.MaxGPUs*1000 < l.Requested {
-			next = append(next, settingIn(settings.Source, settings.Queue, "maxGPUs"))
+	request := l.Resource.Only(snapshot.Resources{MilliGPU: l.Requested, MilliCPU: l.Requested, Memory: l.Requested})
+	for settings := range limits.SettingsOf(x.Snapshot, x.Queues.Path(g.Queue)) {
+		for _, kind := range settings.TooLowFor(request) {
+			next = append(next, settingIn(settings.Source, settings.Queue, kind.Field()))
 		}
 	}
 	advice := message.Format("Request less, or ask an administrator to raise %s", queueSetting(l))
@@ -134,8 +135,10 @@ func purchaseLimitText(l *limits.Exceeded, users message.Text) message.Text {
 		used = " and already uses " + snapshot.FormatMilli(l.Used)
 	case l.Kind == limits.MaxNewNodesPerHour:
 		used = fmt.Sprintf(" and has already bought %d", l.Used)
-	default:
+	case l.Kind.Unit() == limits.Nodes:
 		used = fmt.Sprintf(" and already has %d", l.Used)
+	default:
+		used = " and already uses " + l.Kind.Unit().Format(l.Used)
 	}
 	text := message.Format("it needs %s%s, but %s%s", more, otherNodesText(l), allowanceText(l), used)
 	return message.Sentences(withLimitFacts(l, text), users)
@@ -143,16 +146,16 @@ func purchaseLimitText(l *limits.Exceeded, users message.Text) message.Text {
 
 // otherNodesText counts the nodes that the gang also needs from other node groups. It is empty if they make no difference.
 func otherNodesText(l *limits.Exceeded) string {
-	nodes := ", as well as " + plan.Count(l.OtherNodes, "other node")
+	nodes, unit := ", as well as "+plan.Count(l.OtherNodes, "other node"), l.Kind.Unit()
 	switch {
 	case l.OtherNodes == 0:
 		return ""
-	case l.Kind == limits.MaxHourlyCost:
-		return fmt.Sprintf("%s for %s/h in total", nodes, snapshot.Dollars(l.OfOthers))
-	case l.Kind == limits.MaxGPUsOfQueue:
-		return fmt.Sprintf("%s with %s in total", nodes, snapshot.GPU.Format(l.OfOthers))
+	case unit == limits.Nodes, unit == limits.NodesPerHour:
+		return nodes
+	case unit == limits.DollarsPerHour:
+		return fmt.Sprintf("%s for %s in total", nodes, unit.Format(l.OfOthers))
 	}
-	return nodes
+	return fmt.Sprintf("%s with %s in total", nodes, unit.Format(l.OfOthers))
 }
 
 // allowanceText says how much a limit on purchases allows.
