@@ -101,11 +101,19 @@ func (b *gangBuilder) creatorOf(g *snapshot.Gang) *owner {
 }
 
 func (b *gangBuilder) errorOf(p *snapshot.Pod) containers.Error {
-	if e := containers.ErrorOf(p.Object, b.snapshot.Now); e.Kind != "" || p.Ready {
+	now := b.snapshot.Now
+	switch e := containers.ErrorOf(p.Object, now); {
+	case e.Kind == snapshot.ImageError && b.eventsOf(p).IsPullingAgain():
+		return containers.Error{}
+	case e.Kind != "" || p.Ready:
 		return e
-	}
-	if containers.IsBeingCreated(p.Object) {
-		return b.pods.warnings[types.UID(p.UID)].mount
+	case containers.IsBeingCreated(p.Object):
+		e, from := b.eventsOf(p).SetupError(p.Started)
+		if b.isBefore(now, from, gangTimer(p.Gang)) {
+			return containers.Error{}
+		}
+		e.Pod = p.Name
+		return e
 	}
 	// A sidecar can keep a pod alive whose program has failed. KubeRay replaces such a pod, which observeExit follows.
 	e := containers.ExitOf(p.Object)

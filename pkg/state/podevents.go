@@ -13,7 +13,8 @@ import (
 
 // podWarnings holds what only the events of a pod say.
 type podWarnings struct {
-	mount containers.Error
+	containers.Events
+
 	// refusal is why the cluster's autoscaler adds no node for the pod.
 	refusal string
 }
@@ -31,11 +32,16 @@ func (c *podCache) NamespacesWithDelayedPods(now time.Time) []string {
 			continue
 		}
 		if c.forAutoscalers[uid] && now.Sub(p.published.Created) > usualDelay ||
-			containers.IsBeingCreated(p.object) && now.Sub(p.published.Started) > usualDelay {
+			isBeingPrepared(p.object, now) && now.Sub(p.published.Started) > usualDelay {
 			found[p.object.Namespace] = true
 		}
 	}
 	return slices.Sorted(maps.Keys(found))
+}
+
+// isBeingPrepared reports whether the kubelet sets up a pod or pulls one of its images.
+func isBeingPrepared(p *corev1.Pod, now time.Time) bool {
+	return containers.IsBeingCreated(p) || containers.ErrorOf(p, now).Kind == snapshot.ImageError
 }
 
 // ObserveEvents takes note of warnings about pods.
@@ -44,14 +50,11 @@ func (c *podCache) ObserveEvents(events []corev1.Event) {
 		for k := range events {
 			event := &events[k]
 			p := c.byUID[event.InvolvedObject.UID]
-			if p == nil || p.object.Namespace != event.Namespace {
+			if p == nil || p.object.Namespace != event.Namespace || isReady(p.object) {
 				continue
 			}
 			w := c.warnings[p.object.UID]
-			if e := containers.MountErrorOf(event); event.Reason == containers.FailedMount && e.At.After(w.mount.At) {
-				w.mount = e
-				w.mount.Pod = p.object.Name
-			}
+			w.Add(event)
 			if isRefusal(event) && w.refusal == "" {
 				w.refusal = containers.Clean(event.Message)
 			}
@@ -78,4 +81,8 @@ func (b *gangBuilder) setAutoscalerRefusal(g *snapshot.Gang) {
 			g.AutoscalerRefusal = b.pods.warnings[p.Object.UID].refusal
 		}
 	}
+}
+
+func (b *gangBuilder) eventsOf(p *snapshot.Pod) *containers.Events {
+	return new(b.pods.warnings[p.Object.UID].Events)
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,11 +20,6 @@ const (
 	LongRun = time.Hour
 	// restartSlack is how much longer than expected a container may take to crash again.
 	restartSlack = time.Minute
-	// eventLifetime is how long an event stands for a lasting error. A kubelet retries a mount every two minutes, but after the first 25
-	// events about a pod, it sends only one in five minutes.
-	eventLifetime = 8 * time.Minute
-	// transientMountErrors is how often a mount may fail on a new node, whose storage drivers are still starting.
-	transientMountErrors = 7
 )
 
 // These reasons have a meaning of their own.
@@ -171,18 +165,6 @@ func IsBeingCreated(p *corev1.Pod) bool {
 		statuses = p.Status.ContainerStatuses
 	}
 	return len(statuses) > 0 && statuses[0].State.Waiting != nil && waitingErrors[statuses[0].State.Waiting.Reason] == ""
-}
-
-// MountErrorOf returns the error in an event with the reason FailedMount, or the zero value if the event is part of an ordinary start. The
-// status of a pod does not show such errors.
-func MountErrorOf(event *corev1.Event) Error {
-	text := event.Message
-	lacksObject := strings.HasSuffix(text, `" not found`) || strings.Contains(text, "references non-existent")
-	if !strings.HasPrefix(text, "MountVolume.") || !lacksObject && event.Count <= transientMountErrors {
-		return Error{}
-	}
-	at := cmp.Or(event.LastTimestamp, event.CreationTimestamp).Time
-	return Error{snapshot.PodError{Kind: snapshot.SetupError, Reason: FailedMount, Message: Clean(text)}, at, at.Add(eventLifetime)}
 }
 
 // ReadinessChangedAt returns when a pod became ready or ceased to be, or zero if that is unknown.

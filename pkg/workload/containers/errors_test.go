@@ -51,18 +51,6 @@ func TestErrorOf(t *testing.T) {
 	}
 }
 
-func TestMountErrorOf(t *testing.T) {
-	for text, want := range map[string]bool{
-		`MountVolume.SetUp failed for volume "v" : secret "token" not found`:                                         true,
-		`MountVolume.SetUp failed for volume "v" : failed to sync secret cache: timed out waiting for the condition`: false,
-		`Unable to attach or mount volumes: timed out waiting for the condition`:                                     false,
-	} {
-		if got := MountErrorOf(&corev1.Event{Message: text, Count: 1}); (got.Kind != "") != want {
-			t.Errorf("%s: got %+v", text, got)
-		}
-	}
-}
-
 func TestClean(t *testing.T) {
 	got := Clean("first\x1b[2J\n\u202e" + strings.Repeat("é\xff", 1<<16) + "last")
 	isPlain := utf8.ValidString(got) && !strings.ContainsAny(got, "\x1b\n\u202e")

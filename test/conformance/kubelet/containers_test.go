@@ -90,7 +90,9 @@ func TestContainerStates(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, event := range events.Items {
-		if e := containers.MountErrorOf(&event); e.HoldsAt(time.Now()) {
+		var seen containers.Events
+		seen.Add(&event)
+		if e, _ := seen.SetupError(time.Now()); e.HoldsAt(time.Now()) {
 			return
 		}
 	}

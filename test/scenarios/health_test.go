@@ -1,0 +1,38 @@
+package scenarios
+
+import (
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/capmgr/capmgr/pkg/workload/containers"
+)
+
+// podEvent shows the manager what Kubernetes reports only in the events of a pod.
+func podEvent(s *scenario, args []string) (string, error) {
+	pattern, patternErr := regexp.Compile("^" + args[0])
+	count, countErr := strconv.ParseInt(args[2], 10, 32)
+	if err := errors.Join(patternErr, countErr); err != nil {
+		return "", err
+	}
+	kind := corev1.EventTypeWarning
+	if slices.Contains(containers.ProgressReasons(), args[1]) {
+		kind = corev1.EventTypeNormal
+	}
+	for _, p := range s.world.Pods() {
+		if p.Spec.NodeName != "" && p.DeletionTimestamp == nil && pattern.MatchString(p.Name) {
+			s.world.ObserveEvent(corev1.Event{
+				ObjectMeta:     metav1.ObjectMeta{Namespace: p.Namespace},
+				InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: p.UID},
+				Type:           kind, Reason: args[1], Count: int32(count),
+				LastTimestamp: metav1.NewTime(s.world.Now), Message: strings.Join(args[3:], " "),
+			})
+		}
+	}
+	return "", nil
+}
