@@ -56,7 +56,7 @@ func evictedBy(step plan.Step) snapshot.GangID {
 func (a *Accountant) bookLosses(s *snapshot.Snapshot) {
 	f, stopped := a.fleet, map[*payer][]*snapshot.Gang{}
 	wasStopped := func(p *snapshot.Pod) bool {
-		return p.Node != "" && !isLeaving(p) && (f.isEvicted(p) || isLost(s.Node(p.Node)))
+		return p.Node != "" && !isLeaving(p) && (f.isEvicted(p) || wasLostWithNode(p, s))
 	}
 	snapshot.Diff(f.snapshot.Gangs, s.Gangs, gangID, func(g *snapshot.Gang) {
 		after := s.Gang(g.ID)
@@ -145,8 +145,17 @@ func isWorking(g *snapshot.Gang) bool {
 // isLeaving reports whether a pod has been told to stop. A pod whose eviction has only been requested still works.
 func isLeaving(p *snapshot.Pod) bool { return p.Terminating && !p.EvictionRequested }
 
+// wasLostWithNode reports whether the node of a pod has ended its work. If the whole gang has gone while the node is still up, it has
+// finished in time, whatever has been announced for that node.
+func wasLostWithNode(p *snapshot.Pod, s *snapshot.Snapshot) bool {
+	n := s.Node(p.Node)
+	isUp := n != nil && n.NotReadySince.IsZero()
+	return isLost(n) && (!isUp || s.Gang(p.Gang) != nil)
+}
+
+// isLost reports whether a node takes the work of its pods with it. An outdated node is terminated only after its work has ended.
 func isLost(n *snapshot.Node) bool {
-	return n == nil || n.Interruption != "" || !n.NotReadySince.IsZero()
+	return n == nil || (n.Interruption != "" && n.Interruption != snapshot.Outdated) || !n.NotReadySince.IsZero()
 }
 
 // savesWork reports whether an eviction destroys nothing that a pod has done: it serves requests, or has time for a checkpoint.
