@@ -13,6 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/execute"
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/manager/loop"
+	"github.com/capmgr/capmgr/pkg/metrics"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -49,7 +50,8 @@ func (r replica) addScheduler(cluster *clusterState, recorder *ledger.Recorder, 
 	}
 	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(time.Now()) }
 	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
-	pages.JobsWithoutPods = cluster.cache.JobsWithoutPods
+	pages.PodlessWorkloads = cluster.cache.PodlessWorkloads
+	metrics.WatchPodless(cluster.cache.PodlessWorkloads)
 	pages.showScheduling(scheduling, certificate)
 	return errors.Join(r.mgr.Add(everyReplica(cluster.observer.Run)), r.mgr.Add(scheduling), r.mgr.Add(estimator),
 		r.mgr.Add(podEventReader{cluster, log.WithName("events")}),

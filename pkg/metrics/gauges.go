@@ -85,7 +85,7 @@ func gaugesOf(s *snapshot.Snapshot, p *plan.Plan) []prometheus.Metric {
 		spare += b.HourlyCost
 	}
 	return slices.Concat([]prometheus.Metric{timestamp, gauge(spareCost, float64(spare)/1e6)}, pendingGauges(s, p),
-		unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), budgetGauges("", p.Budget), nodeGauges(s), healthGauges(s))
+		unmanagedGauges(s), deviceGauges(s), queueGauges(p.Queues), budgetGauges("", p.Budget), nodeGauges(s), healthGauges(s, p))
 }
 
 // unmanagedGauges returns the gauges for pods and GPUs that went to another scheduler.

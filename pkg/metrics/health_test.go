@@ -1,9 +1,11 @@
 package metrics
 
 import (
+	"slices"
 	"strconv"
 	"testing"
 
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -16,7 +18,8 @@ func TestSeriesOfFailingWorkloadsAreLimited(t *testing.T) {
 			&snapshot.Gang{Namespace: "flood", Name: strconv.Itoa(k), GangHealth: failing},
 			&snapshot.Gang{Namespace: "ml", Name: strconv.Itoa(k), PodOwner: snapshot.ObjectRef{Name: "chat"}, GangHealth: failing})
 	}
-	if got, want := len(healthGauges(s)), maxFailingWorkloads+2; got != want {
+	p := &plan.Plan{Statuses: slices.Repeat([]*plan.Status{{Reason: plan.Running}}, len(s.Gangs))}
+	if got, want := len(healthGauges(s, p)), maxFailingWorkloads+2; got != want {
 		t.Errorf("got %d series, want %d: the limit for one namespace, one for all replicas, and the sum", got, want)
 	}
 }

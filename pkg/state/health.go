@@ -50,6 +50,9 @@ func (b *gangBuilder) setHealth(gangs []*snapshot.Gang) {
 		}
 		b.history.memory.CheckHealth(&c)
 		b.setAutoscalerRefusal(g)
+		b.setDelay(g)
+		b.setLastWarning(g)
+		g.LosesScheduler = b.leavesPodsToOthers(b.ray.clusters[types.UID(g.Ray.Cluster.UID)])
 	}
 	b.recordNoWork(gangs)
 }

@@ -13,13 +13,19 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. It needs only their metadata.
+// Owners returns the event handler for DaemonSets, Deployments, ReplicaSets or StatefulSets. Their metadata is enough for scheduling.
 func (t *workloadTree) Owners(kind string) cache.ResourceEventHandler {
 	return handler(func(o metav1.Object) {
 		owner := newOwner(appsv1.SchemeGroupVersion.WithKind(kind), o)
-		t.changeIf(func() bool { return t.setOwner(owner) })
+		t.changeIf(func() bool {
+			t.owners.observeRefusal(o)
+			return t.setOwner(owner)
+		})
 	}, func(o metav1.Object) {
-		t.change(func() { t.deleteOwner(o.GetUID()) })
+		t.change(func() {
+			delete(t.owners.refusedSets, o.GetUID())
+			t.deleteOwner(o.GetUID())
+		})
 	})
 }
 

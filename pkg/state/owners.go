@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,6 +30,8 @@ type ownerCache struct {
 	jobs  map[types.UID]*batchv1.Job // Each of these Jobs is also in byUID.
 	watches
 
+	refusedSets map[types.UID]*appsv1.ReplicaSet // These cannot create their pods.
+
 	readsLabeledQueues bool // See Cache.ReadLabeledQueues.
 }
 
@@ -40,6 +43,8 @@ func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
 		byUID:    map[types.UID]*owner{},
 		jobs:     map[types.UID]*batchv1.Job{},
 		watches:  newWatches(),
+
+		refusedSets: map[types.UID]*appsv1.ReplicaSet{},
 	}
 }
 

@@ -15,11 +15,8 @@ import (
 // firstPodGrace is how long the Job controller may take to create the first pod of a Job.
 const firstPodGrace = 30 * time.Second
 
-// JobsWithoutPods returns the Jobs for capmgr whose first pod is overdue, as gangs without members and in no particular order. A snapshot
-// has no such gangs, because there is nothing to decide about them.
-func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
+// jobsWithoutPods returns the Jobs for capmgr whose first pod is overdue.
+func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 	convert := c.newPodConverter(cmp.Or(c.lastSnapshot.current, &snapshot.Snapshot{}))
 	for _, j := range c.ownerCache.jobs {
 		since := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
@@ -38,6 +35,7 @@ func (c *Cache) JobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 		g, pods := gangOfJob(j), int(podsAtOnce(j))
 		g.PendingSince, g.Queue = since, c.queueCache.queueFor(j.Namespace, queue)
 		g.Groups = []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: convert.podRequests(podOfJob(j))}}
+		g.LastWarning = c.podCache.ownerWarnings[j.UID].String()
 		gangs = append(gangs, g)
 	}
 	return gangs

@@ -33,7 +33,7 @@ func TestJobsWithoutPods(t *testing.T) {
 		j.Labels = map[string]string{v1alpha1.QueueLabel: "nlp"}
 		test.change(j)
 		c.Jobs().OnAdd(j, false)
-		gangs := c.JobsWithoutPods(noon)
+		gangs := c.PodlessWorkloads(noon)
 		if (len(gangs) > 0) != test.listed || test.listed && (gangs[0].Queue != "nlp" || gangs[0].Groups[0].Min != 2) {
 			t.Errorf("%s: got %+v", name, gangs)
 		}
@@ -44,7 +44,7 @@ func TestJobsRequestTheirSharedGPUs(t *testing.T) {
 	c := newTestCluster(t)
 	j, p := sharingJob(v1alpha1.GPUFractionAnnotation, "0.5")
 	c.Jobs().OnAdd(j, false)
-	if got := c.JobsWithoutPods(noon)[0].Groups[0].Request; got.MilliGPU != 500 {
+	if got := c.PodlessWorkloads(noon)[0].Groups[0].Request; got.MilliGPU != 500 {
 		t.Errorf("without pods, each pod requests %s, want half a GPU", got)
 	}
 	c.Pods().OnAdd(p, false)

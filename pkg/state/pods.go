@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
 // podCache holds the pods that have not finished.
@@ -29,6 +30,7 @@ type podCache struct {
 
 	pendingOfOthers map[types.UID]*pod // These are the pods that wait for another scheduler.
 	warnings        map[types.UID]podWarnings
+	ownerWarnings   map[types.UID]containers.Warning
 }
 
 func newPodCache(t *tracker, index *workloadIndex) *podCache {
@@ -45,6 +47,7 @@ func newPodCache(t *tracker, index *workloadIndex) *podCache {
 
 		pendingOfOthers: map[types.UID]*pod{},
 		warnings:        map[types.UID]podWarnings{},
+		ownerWarnings:   map[types.UID]containers.Warning{},
 	}
 }
 

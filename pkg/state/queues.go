@@ -92,6 +92,7 @@ func (c *queueCache) convertQueues() []*snapshot.Queue {
 			Invalid:           c.invalidAncestors(q),
 			SmallFirst:        c.config.Scheduling.QueueOrder != v1alpha1.FIFO,
 		}
+		out.UnscheduledNamespaces = lint.UnscheduledNamespaces(q, c.config)
 		out.Scaling = configured.AnnotatedLimits(q.Annotations, c.config)
 		out.MonthlyBudget = configured.AnnotatedBudget(q.Annotations)
 		if out.Invalid == "" {

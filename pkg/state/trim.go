@@ -27,7 +27,9 @@ func Trim(o any) (any, error) {
 		o.Status.Images = largeImages(o.Status.Images)
 	case *appsv1.ReplicaSet:
 		o.Annotations = kinds.OwnAnnotations(o.Annotations)
-		o.Spec, o.Status = appsv1.ReplicaSetSpec{Selector: o.Spec.Selector}, appsv1.ReplicaSetStatus{}
+		template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: o.Spec.Template.Spec.SchedulerName}}
+		o.Spec = appsv1.ReplicaSetSpec{Selector: o.Spec.Selector, Template: template}
+		o.Status = appsv1.ReplicaSetStatus{Conditions: o.Status.Conditions}
 	case *appsv1.StatefulSet:
 		o.Annotations = kinds.OwnAnnotations(o.Annotations)
 		o.Spec, o.Status = appsv1.StatefulSetSpec{Selector: o.Spec.Selector}, appsv1.StatefulSetStatus{}

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -10,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
@@ -33,6 +36,28 @@ func podEvent(s *scenario, args []string) (string, error) {
 				LastTimestamp: metav1.NewTime(s.world.Now), Message: strings.Join(args[3:], " "),
 			})
 		}
+	}
+	return "", nil
+}
+
+func expectHeadline(s *scenario, args []string) (string, error) {
+	p := s.nextPlan()
+	o := overview.Of(overview.Input{Now: p.Now, Snapshot: s.world.Decided(), Plan: p, History: &overview.History{}})
+	if !strings.Contains(o.Headline.String(), strings.Join(args, " ")) {
+		return "", fmt.Errorf("the headline is %q", o.Headline)
+	}
+	return "", nil
+}
+
+func expectAlerts(s *scenario, args []string) (string, error) {
+	var alerts []health.Verdict
+	for k, status := range s.nextPlan().Statuses {
+		if v := health.Of(s.world.Decided(), s.world.Decided().Gangs[k], status); v.Alerts {
+			alerts = append(alerts, v)
+		}
+	}
+	if strconv.Itoa(len(alerts)) != args[0] {
+		return "", fmt.Errorf("the alerts are %+v", alerts)
 	}
 	return "", nil
 }

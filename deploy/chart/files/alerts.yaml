@@ -51,7 +51,7 @@ groups:
     for: 30s
     labels: {severity: warning}
     annotations:
-      summary: "{{ $labels.workload }} is failing: pod {{ $labels.workload_pod }} has the error {{ $labels.reason }}."
+      summary: "{{ $labels.workload }} needs attention: {{ $labels.reason }}{{ with $labels.workload_pod }} in pod {{ . }}{{ end }}."
       description: "`capmgr explain {{ $labels.workload }}` says more."
 
   - alert: CapmgrUnmanagedPods

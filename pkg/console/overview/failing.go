@@ -3,66 +3,78 @@ package overview
 import (
 	"cmp"
 
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// This file finds workloads whose containers fail, and services that cannot answer.
+// This file describes the workloads that are not fine, and finds the services that cannot answer.
 
-// checkFailure reports a workload with failing pods. The replicas of a Deployment are one problem.
-func (f *finder) checkFailure(w waiter) {
-	ref := w.Workload()
-	id := "failing/" + string(ref.GangID())
+// addVerdict reports a workload that is not fine. The replicas of a Deployment are one problem.
+func (f *finder) addVerdict(w waiter, v health.Verdict) {
+	id := "workload/" + string(w.Workload().GangID())
 	if f.causes[id] != nil {
 		return
 	}
-	failure := w.Failure.Text(w.Namespace, "fails").Capitalized()
 	p := finding{
-		Class:   Wastes,
-		Cause:   message.Format("%s has failing pods beyond its minimum", workload(ref)),
-		Effect:  failure,
+		Class:   KeepsWaiting,
+		Since:   v.Since,
+		Cause:   message.Format("%s %s", workload(w.Workload()), predicates[v.Symptom]),
+		Effect:  statusText(w.status, w.status.Message.Capitalized()),
 		Help:    message.Plain("Find the cause, and correct the workload"),
-		Command: kubectl(ListPods(w.Namespace), w.Failure.KubectlArgs()...),
+		Command: f.explainCommand(w.Gang),
 	}
-	if w.Ray.NeedsAllPodsToStart {
-		p.Class = KeepsWaiting
+	switch v.Symptom {
+	case health.Fails:
+		f.describeFailure(w, &p)
+	case health.FailedToStart:
+		p.Effect, p.Action = w.FailedStarts.Last.Text(w.Namespace, "failed").Capitalized(), message.Plain("capmgr tries again")
+	case health.NotReady:
+		p.Action = message.Plain("It keeps its nodes, because it may only be slow")
+		p.Command = kubectl(ListPods(w.Namespace), "describe", "pod", v.Pod)
+	case health.Stalled:
+		p.Effect = message.Sentences(p.Effect, w.LastWarningText())
+	case health.CannotRecover, health.CannotUpdate:
+		p.Class = AtRisk
 	}
-	if w.Health == snapshot.Failing {
-		p.Class, p.Since, p.Action = KeepsWaiting, w.Failure.Since, actionOf(w)
-		p.Cause = message.Format("%s is failing", workload(ref))
-		if _, hourly := f.heldBy(w.Gang); ref == w.Ref() {
-			p.Effect = message.Sentences(failure, f.costSince(hourly, p.Since))
-		}
+	if v.Pod == "" {
+		p.Help, p.Action = statusText(w.status, w.status.Advice), actionOf(w)
 	}
 	f.add(id, p)
 }
 
-// checkRetry reports a workload that has failed to start and is or will be tried again. Until it runs, the cause may still exist.
-func (f *finder) checkRetry(w waiter) {
-	id := "failing/" + string(w.Workload().GangID())
-	if w.Health == snapshot.Running || isStoppedOnPurpose(w.Gang) || f.causes[id] != nil {
-		return
-	}
-	f.add(id, finding{
-		Class:   KeepsWaiting,
-		Cause:   message.Format("%s has failed to start", workload(w.Workload())),
-		Effect:  w.FailedStarts.Last.Text(w.Namespace, "failed").Capitalized(),
-		Action:  message.Plain("capmgr tries again"),
-		Help:    message.Plain("Find the cause, and correct the workload"),
-		Command: f.explainCommand(w.Gang),
-	})
+// predicates complete a sentence that begins with a workload.
+var predicates = map[health.Symptom]string{
+	health.Fails:         "is failing",
+	health.FailedToStart: "has failed to start",
+	health.Stalled:       "takes too long to start",
+	health.NotReady:      "has a pod that does not become ready",
+	health.LacksPods:     "does not get all the pods that it asks for",
+	health.CannotRecover: "may not get a lost pod back",
+	health.CannotUpdate:  "cannot grow or be updated",
 }
 
-func isStoppedOnPurpose(g *snapshot.Gang) bool {
-	return g.Deleted || g.End != nil || g.Suspended && !g.Ray.SuspendedByCapmgr
+func (f *finder) describeFailure(w waiter, p *finding) {
+	p.Effect, p.Command = w.Failure.Text(w.Namespace, "fails").Capitalized(), kubectl(ListPods(w.Namespace), w.Failure.KubectlArgs()...)
+	if w.Health != snapshot.Failing {
+		p.Cause = message.Format("%s has failing pods beyond its minimum", workload(w.Workload()))
+		if !w.Ray.NeedsAllPodsToStart {
+			p.Class = Wastes
+		}
+		return
+	}
+	p.Action = actionOf(w)
+	if _, hourly := f.heldBy(w.Gang); w.Workload() == w.Ref() {
+		p.Effect = message.Sentences(p.Effect, f.costSince(hourly, p.Since))
+	}
 }
 
 // findServicesDown reports the services of which no replica runs, whatever they wait for.
 func (f *finder) findServicesDown() {
 	down, isCovered := map[snapshot.ObjectRef]waiter{}, map[snapshot.ObjectRef]bool{}
 	for k, g := range f.Snapshot.Gangs {
-		if !g.Serves() || isStoppedOnPurpose(g) {
+		if !g.Serves() || health.IsStoppedOnPurpose(g) || f.IsPodless(g.ID) {
 			continue
 		}
 		w, service := waiter{g, f.Plan.Statuses[k]}, cmp.Or(g.RootOwner, g.Workload())

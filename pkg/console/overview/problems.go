@@ -21,13 +21,15 @@ const (
 	Broken Class = "Broken"
 	// KeepsWaiting means that workloads do not run until a user acts, or that a service is down.
 	KeepsWaiting Class = "KeepsWaiting"
+	// AtRisk means that a workload runs, but could not get a lost pod back or be updated.
+	AtRisk Class = "AtRisk"
 	// Wastes means that GPUs or money are wasted.
 	Wastes Class = "Wastes"
 	// ResolvesItself means that no action is needed.
 	ResolvesItself Class = "ResolvesItself"
 )
 
-var classes = []Class{Broken, KeepsWaiting, Wastes, ResolvesItself}
+var classes = []Class{Broken, KeepsWaiting, AtRisk, Wastes, ResolvesItself}
 
 // Problem describes one cause and everything that it affects, rendered for a viewer.
 type Problem struct {
@@ -105,7 +107,13 @@ func longestWaitingFirst(a, b waiter) int {
 }
 
 // gpus returns the GPUs that the gang needs to start, in thousandths.
-func (w waiter) gpus() int64 { return w.minimum().MilliGPU }
+func (w waiter) gpus() int64 {
+	g := gang.New(w.Gang)
+	if w.WasComplete && w.HasRunningPods() && len(g.NotCreated) == 0 { // It needs only the pods that it has lost.
+		return gang.Sum(g.Missing).MilliGPU
+	}
+	return g.Minimum.MilliGPU
+}
 
 // minimum returns what the gang needs to start.
 func (w waiter) minimum() snapshot.Resources { return gang.New(w.Gang).Minimum }

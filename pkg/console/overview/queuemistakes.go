@@ -23,6 +23,7 @@ func (f *finder) findQueueMistakes() {
 	f.checkQuotas()
 	for _, q := range f.Snapshot.Queues {
 		f.checkQueueSpec(q)
+		f.checkNamespaces(q)
 		f.checkLimitAnnotation(q, v1alpha1.ScalingAnnotation, q.Scaling)
 		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
 		f.checkHourlyLimit(q)
@@ -46,6 +47,19 @@ func (f *finder) checkQueueSpec(q *snapshot.Queue) {
 		Cause:  message.Format("%s is invalid", message.Queue(q.Name).Capitalized()),
 		Effect: message.Plain("No workload can start in it"),
 		Help:   message.Format("Correct %s: %s", message.Queue(q.Name), q.Invalid).Optional(),
+	})
+}
+
+func (f *finder) checkNamespaces(q *snapshot.Queue) {
+	if len(q.UnscheduledNamespaces) == 0 {
+		return
+	}
+	effect, remedy := lint.UnscheduledTexts(q.UnscheduledNamespaces)
+	f.add(queueMistake+"namespaces/"+q.Name, finding{
+		Class:  KeepsWaiting,
+		Cause:  message.Format("%s has a namespace that is missing from ray.namespaces", message.Queue(q.Name).Capitalized()),
+		Effect: forOperators("%s", effect),
+		Help:   forOperators("%s", remedy),
 	})
 }
 

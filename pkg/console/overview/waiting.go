@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -21,67 +22,61 @@ func (f *finder) checkGang(w waiter) {
 		f.checkFinished(w.Gang)
 		return
 	}
-	switch {
-	case w.Failure != nil:
-		f.checkFailure(w)
-	case w.FailedStarts != nil:
-		f.checkRetry(w)
-		if w.status.Reason == plan.BackingOff { // The pause is not a problem of its own.
-			return
-		}
-	default:
+	v := health.Of(f.Snapshot, w.Gang, w.status)
+	if v.Pod == "" { // A pod that does not work would explain the idleness.
 		f.checkIdleCluster(w.Gang)
 		f.checkUnusedGPUs(w.Gang)
 	}
-	if w.status.Obstacle.WaitsForItself {
-		f.waitForAdvice(w)
-		return
-	}
-	if waits(w.status) {
-		f.checkWait(w)
+	switch {
+	case v.Symptom == health.Blocked:
+		f.addBlocked(w)
+	case v.Symptom != health.Fine:
+		f.addVerdict(w, v)
+	case waits(w.status):
+		f.noteWait(w)
 	}
 }
 
-// checkWait reports why a gang is not scheduled, unless the wait is expected.
-func (f *finder) checkWait(w waiter) {
-	if w.status.Obstacle.FailedAutoscaler != "" {
+// addBlocked reports a wait that only a person can end. Gangs with the same cause share a problem and its remedy.
+func (f *finder) addBlocked(w waiter) {
+	switch o, reason := w.status.Obstacle, w.status.Reason; {
+	case o.WaitsForItself:
+		f.waitForAdvice(w)
+	case o.FailedAutoscaler != "":
 		f.wait("autoscaler", w, f.failedAutoscaler)
-		return
-	}
-	switch w.status.Reason {
-	case plan.UnmanagedPods:
-		if w.Split.Pods > 0 {
-			f.waitForAdvice(w)
-			return
-		}
+	case reason == plan.UnmanagedPods && w.Split.Pods == 0 && !w.LosesScheduler:
 		f.wait(webhookID, w, unmanagedPods)
-	case plan.ExceedsLimit:
+	case reason == plan.ExceedsLimit:
 		f.exceedsLimit(w)
-	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
+	case reason == plan.NonPreemptibleOverQuota:
 		f.waitForLimit(w)
-	case plan.CapacityUnavailable:
-		if w.status.Obstacle.NeedsAction && w.status.Obstacle.RefusedNodeGroup == "" {
-			f.waitForAdvice(w)
-			return
-		}
+	case reason == plan.CapacityUnavailable && o.RefusedNodeGroup != "":
 		f.waitForCloud(w)
-	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
-		if !w.status.Obstacle.NeedsAction {
-			f.waitForOthers(w)
-			return
-		}
-		f.fitsNowhere(w)
-	case plan.ScalingLimitReached, plan.BudgetExceeded:
-		f.waitForScalingLimit(w)
-	case plan.NoMatchingNodeGroup:
+	case o.ExceedsAlone && !o.NeedsAction:
+		f.wait(fmt.Sprintf("exceeds-scaling/%s/%v", w.Queue, o.ScalingLimit), w, f.exceedsScalingLimit)
+	case lacksRoom(reason) || reason == plan.NoMatchingNodeGroup:
 		f.fitsNowhere(w)
 	default:
-		if w.status.Provisional || !w.status.Obstacle.NeedsAction {
-			f.expected[w.Gang] = true
-			return
-		}
 		f.waitForAdvice(w)
 	}
+}
+
+// noteWait lists a wait that can end by itself, if an administrator could end it sooner.
+func (f *finder) noteWait(w waiter) {
+	switch reason := w.status.Reason; {
+	case reason == plan.WaitingForQuota || reason == plan.NonPreemptibleOverQuota:
+		f.waitForLimit(w)
+	case reason == plan.CapacityUnavailable:
+		f.waitForCloud(w)
+	case lacksRoom(reason):
+		f.waitForOthers(w)
+	default:
+		f.expected[w.Gang] = true
+	}
+}
+
+func lacksRoom(reason plan.Reason) bool {
+	return reason == plan.NoNodeFits || reason == plan.TopologyPlacementFailed || reason == plan.PurchasesDisabled
 }
 
 // waits reports whether a gang is waiting to be scheduled. A gang that is being evicted does not count, because it is still running.
@@ -89,7 +84,7 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 
 // waitForAdvice reports a wait that only a user can end, with the advice from the gang's status.
 func (f *finder) waitForAdvice(w waiter) {
-	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
+	f.wait(string(w.status.Reason)+"/"+w.status.Message.String()+w.status.Advice.String(), w, func(all []waiter) finding {
 		first, state := all[0], "cannot start"
 		if first.WasComplete && first.HasRunningPods() {
 			state = "lacks pods"
@@ -97,24 +92,13 @@ func (f *finder) waitForAdvice(w waiter) {
 		return finding{
 			Class:        KeepsWaiting,
 			Cause:        quotedStatus(first, state),
+			Effect:       first.LastWarningText(),
 			quotesStatus: true,
 			Help:         statusText(first.status, first.status.Advice),
 			Command:      f.explainCommand(first.Gang),
 			Action:       actionOf(first),
 		}
 	})
-}
-
-// waitForScalingLimit reports a gang whose nodes a scaling limit refuses, unless the end of other workloads will help.
-func (f *finder) waitForScalingLimit(w waiter) {
-	switch obstacle := w.status.Obstacle; {
-	case obstacle.NeedsAction:
-		f.waitForAdvice(w)
-	case obstacle.ExceedsAlone:
-		f.wait(fmt.Sprintf("exceeds-scaling/%s/%v", w.Queue, obstacle.ScalingLimit), w, f.exceedsScalingLimit)
-	default:
-		f.expected[w.Gang] = true // The limit is doing its job.
-	}
 }
 
 func (f *finder) exceedsScalingLimit(all []waiter) finding {

@@ -62,7 +62,7 @@ func topTeams(m *usage.Month) []usage.Team {
 
 // toneOf returns the color of a problem. A problem that resolves itself has no color.
 func toneOf(p overview.Problem) string {
-	return map[overview.Class]string{overview.Broken: "bad", overview.KeepsWaiting: "bad", overview.Wastes: "warn"}[p.Class]
+	return map[overview.Class]string{overview.Broken: "bad", overview.KeepsWaiting: "bad", overview.AtRisk: "warn", overview.Wastes: "warn"}[p.Class]
 }
 
 func (v overviewView) health() element {

@@ -19,7 +19,7 @@ func TestJobWithoutPodsIsListedForItsNamespace(t *testing.T) {
 		in := incidents.Healthy()
 		gangs := len(in.Snapshot.Gangs)
 		s, url := start(t, in, func(name string) bool { return name == namespace })
-		s.JobsWithoutPods = func(time.Time) []*snapshot.Gang { return []*snapshot.Gang{job} }
+		s.PodlessWorkloads = func(time.Time) []*snapshot.Gang { return []*snapshot.Gang{job} }
 		s.Record(in.Snapshot, in.Plan)
 		for path, text := range map[string]string{
 			"/ui/overview.json":                   `"reason":"GangIncomplete"`,

@@ -39,8 +39,8 @@ type Server struct {
 	// if the request has no valid credentials.
 	Viewer func(r *http.Request, namespaces []string) (overview.Viewer, error)
 
-	// JobsWithoutPods returns the Jobs that should have created pods by now. It may be nil.
-	JobsWithoutPods func(now time.Time) []*snapshot.Gang
+	// PodlessWorkloads returns the workloads that should have created pods by now. It may be nil.
+	PodlessWorkloads func(now time.Time) []*snapshot.Gang
 
 	// Advise simulates changes that start a waiting gang sooner, which may take some seconds. The first entry is the forecast
 	// without a change. If Advise is nil, pages suggest no changes.
@@ -159,8 +159,8 @@ func (s *Server) read() (summary, error) {
 	if history != nil {
 		in := *last
 		in.Now, in.History = now, history
-		if s.JobsWithoutPods != nil {
-			in = in.WithPodless(s.JobsWithoutPods(now))
+		if s.PodlessWorkloads != nil {
+			in = in.WithPodless(s.PodlessWorkloads(now))
 		}
 		s.summary = summary{in, summarize(in)}
 		s.summarized = last

@@ -10,6 +10,9 @@ import (
 // PodsFailing is the reason of the event about failing pods.
 const PodsFailing = "PodsFailing"
 
+// PodsDelayed is the reason of the event about pods that stay missing or not ready without a known error.
+const PodsDelayed = "PodsDelayed"
+
 // State returns the one word that describes a workload to people. The reason Running only says that the minimum is scheduled, and programs
 // rely on that, so the health takes its place.
 func (s Status) State() string {

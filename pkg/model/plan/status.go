@@ -142,6 +142,12 @@ type Obstacle struct {
 	RefusedNodeGroup string
 	// FailedAutoscaler names the cluster's own autoscaler if the gang has waited for its nodes in vain.
 	FailedAutoscaler string
+	// ToGrowth is why a running gang will not get the other pods that it asks for until somebody acts. A limit does not count.
+	ToGrowth Reason
+	// ToRecovery is why a running gang could not get a lost pod back.
+	ToRecovery Reason
+	// ToUpdate is why a running service, which gets its lost pods back, could not get any others.
+	ToUpdate Reason
 }
 
 // ScalingLimit identifies a scaling limit. Queue is empty for a limit of the cluster, and NodeGroup for a limit on all node groups.

@@ -27,6 +27,35 @@ type GangHealth struct {
 	Failure *Failure
 	// FailedStarts is nil unless the workload was stopped because it could not start, and has neither changed nor worked since.
 	FailedStarts *FailedStarts
+	// Delay is nil unless a pod has been missing or not ready for longer than Snapshot.Patience.
+	Delay *Delay
+	// LastWarning is the newest warning of its operator, or about a pod that is not ready. It is empty if there is none.
+	LastWarning string
+	// LosesScheduler is true if its next pods would not be capmgr's, because ray.namespaces lacks its namespace.
+	LosesScheduler bool
+}
+
+// Delay describes the pod that a gang has had to do without for longest.
+type Delay struct {
+	// Pod is empty if the pod has not been created.
+	Pod   string
+	Since time.Time
+}
+
+// Text describes the delay to the users of a namespace.
+func (d *Delay) Text(namespace string) message.Text {
+	if d.Pod == "" {
+		return message.Plain("some of its workers have still not been created")
+	}
+	return message.Private(namespace, message.Format("pod %s is still not ready", d.Pod)).Or(message.Plain("one of its pods is still not ready"))
+}
+
+// LastWarningText quotes LastWarning in a sentence. It is empty if there is no warning.
+func (g *Gang) LastWarningText() message.Text {
+	if g.LastWarning == "" {
+		return message.Text{}
+	}
+	return message.Private(g.Namespace, message.Plain("The newest warning is "+g.LastWarning))
 }
 
 // Failure describes the failing pods of a gang, and what follows from them.

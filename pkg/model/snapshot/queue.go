@@ -54,6 +54,8 @@ type Queue struct {
 	Namespaces []string // Namespaces is the sorted list of namespaces that may use the queue and its descendants. If it is nil, all may.
 	// ClaimsNamespaces is true if the queue is the default queue of its Namespaces.
 	ClaimsNamespaces bool
+	// UnscheduledNamespaces has those of its Namespaces that ray.namespaces lacks.
+	UnscheduledNamespaces []string
 
 	// Warnings describe the labels and annotations of the queue that are ignored, for example because they are misspelled.
 	Warnings []string

@@ -27,6 +27,11 @@ type Snapshot struct {
 	// CloudPollInterval is how often the cloud is read, and therefore how old the lists of instances may be.
 	CloudPollInterval time.Duration
 
+	// Patience is how long a state that should pass by itself may last before it is reported.
+	Patience time.Duration
+	// InTransit has the time since which each gang has been starting or stopping, according to the earlier plans. It affects no decision.
+	InTransit map[GangID]time.Time
+
 	Nodes            []*Node            // Nodes is sorted by name.
 	Gangs            []*Gang            // Gangs is sorted by ID.
 	Queues           []*Queue           // Queues is sorted by name.

@@ -53,7 +53,7 @@ func causeTexts(r *facts.Result) resultTexts {
 	case facts.OtherNamespace:
 		return resultTexts{
 			message: message.Format("namespace %s may not use %s", g.Namespace, message.Queue(q.Name)),
-			advice:  message.Plain("Use another queue, or ask the queue's administrator to allow the namespace"),
+			advice:  message.Plain("Use another queue, or ask the queue's administrator to add the namespace to capmgr.io/allowed-namespaces"),
 		}
 	case facts.OtherScheduler:
 		if g.Split.Pods > 0 {

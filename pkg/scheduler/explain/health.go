@@ -30,6 +30,10 @@ func (x *Explainer) addHealth(g *gang.Info, s *plan.Status) {
 			addNext(s, message.Plain("It preempts nothing until it is changed"))
 		}
 	}
+	if g.Delay != nil && g.Failure == nil && s.Reason == plan.Running {
+		warn(s, plan.PodsDelayed, g.Delay.Text(g.Namespace))
+		s.Message = message.Sentences(s.Message, g.LastWarningText())
+	}
 }
 
 // maxFailingPods is how many failing pods a status names besides the first.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -37,6 +38,7 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 		addMissingWorkers(o, s)
 	}
 	x.addRayWork(o, s)
+	s.Obstacle.ToGrowth = o.ObstacleToGrowth()
 	if o.AwaitedVolumes != "" {
 		s.Message = s.Message.Then("Some pods are not bound yet: %s", o.AwaitedVolumes)
 	}
@@ -125,14 +127,14 @@ func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
 	} else if r != nil {
 		s.Message = s.Message.Then("Its label changes have not taken effect: %s", x.readmissionText(r))
 	}
-	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
-		s.Message = s.Message.Then("No more pods start, because %s does not exist", message.Queue(g.Queue))
-		s.NextAction = message.Plain("Other queues may preempt it from " + x.clock(since.Add(preempt.MissingQueueGrace)) + " on")
-		s.Advice = missingQueueAdvice
+	if g.LosesScheduler {
+		s.Obstacle.ToRecovery, s.Advice = plan.UnmanagedPods, health.ScheduleNamespaceAdvice(g.Namespace)
+		s.Message = s.Message.Then("It cannot count on getting a lost pod back, because capmgr no longer schedules Ray pods in its namespace")
+	} else if r := facts.RefusalIfNew(x.Snapshot, x.Queues, g); r != nil && len(g.Running) > 0 {
+		x.addRefusalOfRunning(g, r, s)
 	}
-	if q := x.Queues.ByName[g.Queue].Misconfigured(); q != nil && len(g.Elastic) == 0 {
-		s.Message = followedBy(s.Message, invalidQueueText(q))
-		s.Advice = invalidQueueAdvice
+	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
+		s.NextAction = message.Plain("Other queues may preempt it from " + x.clock(since.Add(preempt.MissingQueueGrace)) + " on")
 	}
 }
 
@@ -158,4 +160,20 @@ func (x *Explainer) readmissionText(r *facts.Result) message.Text {
 		return limitText(r.Limit, r.Limit.Used == 0)
 	}
 	return x.Text(r)
+}
+
+// addRefusalOfRunning says what follows for a running gang that would not be admitted today. A service gets its lost pods back despite a
+// mistake in its Queue, but only for an hour if the Queue is gone.
+func (x *Explainer) addRefusalOfRunning(g *gang.Info, r *facts.Result, s *plan.Status) {
+	effect, obstacle := "cannot count on getting a lost pod back", &s.Obstacle.ToRecovery
+	if g.IsReplica() && r.Reason != plan.QueueNotFound && r.Cause != facts.InvalidSpec {
+		effect, obstacle = "cannot grow or be updated", &s.Obstacle.ToUpdate
+	}
+	*obstacle = r.Reason
+	_, s.Advice = x.nextSteps(g.Gang, r)
+	if s.Obstacle.ToGrowth == r.Reason {
+		s.Message = s.Message.Then("For the same reason, it %s", effect)
+	} else {
+		s.Message = s.Message.Then("It %s, because %s", effect, x.Text(r))
+	}
 }

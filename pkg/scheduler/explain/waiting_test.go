@@ -133,7 +133,7 @@ func TestStatusOfGangThatCannotStartYet(t *testing.T) {
 		{
 			block(plan.NotPermitted, facts.OtherNamespace),
 			"NotPermitted: namespace ml may not use queue team-a. " +
-				"Use another queue, or ask the queue's administrator to allow the namespace.",
+				"Use another queue, or ask the queue's administrator to add the namespace to capmgr.io/allowed-namespaces.",
 		},
 		{
 			block(plan.UnmanagedPods, facts.OtherScheduler),

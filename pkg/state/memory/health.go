@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/health"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -192,4 +194,18 @@ func (h *Health) setFailure(c *Checkup, found *findings) {
 		h.FailingSince, h.CalmSince = cmp.Or(h.FailingSince, c.exits.LoopSince, c.Now), time.Time{}
 		g.Failure.Since = h.FailingSince
 	}
+}
+
+// recordTransits keeps track of how long each gang has been in states that should pass within minutes.
+func (m *Memory) recordTransits(p *plan.Plan, decided func(snapshot.GangID) *snapshot.Gang) {
+	inTransit := map[snapshot.GangID]time.Time{}
+	for _, status := range p.Statuses {
+		if health.MayLast(status.Reason) { // This saves looking up nearly all gangs.
+			continue
+		}
+		if g := decided(status.Gang.GangID()); g != nil && health.IsInTransit(g, status, p.Now) {
+			inTransit[g.ID] = cmp.Or(m.InTransit[g.ID], p.Now)
+		}
+	}
+	m.InTransit = inTransit
 }

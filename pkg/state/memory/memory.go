@@ -110,6 +110,8 @@ type Observations struct {
 	UnusedGPUs map[types.UID]time.Time `json:"unusedGPUs,omitempty"`
 	// FormerOwners has the RayJob of each pod whose RayCluster, the only link between them, has been replaced.
 	FormerOwners map[types.UID]snapshot.ObjectRef `json:"formerOwners,omitempty"`
+	// InTransit is the field of the same name in snapshot.Snapshot. The map is replaced and never modified.
+	InTransit map[snapshot.GangID]time.Time `json:"inTransit,omitempty"`
 	// BusyHeads has the HeadBusySince of each Ray head that is busy.
 	BusyHeads map[snapshot.GangID]time.Time `json:"busyHeads,omitempty"`
 

@@ -17,6 +17,7 @@ func (m *Memory) Remember(p *plan.Plan, decided func(snapshot.GangID) *snapshot.
 	m.addDisplacements(p.Remedies.Displacements)
 	m.setReserved(p.ReservedFor())
 	m.recordFailedStarts(p, decided)
+	m.recordTransits(p, decided)
 	for _, workload := range p.TakenLosses {
 		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = true })
 		delete(m.Vacancies, workload)

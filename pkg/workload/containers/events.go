@@ -47,6 +47,14 @@ func WarningOf(e *corev1.Event) Warning {
 	return Warning{Reason: Clean(e.Reason), Message: Clean(e.Message), At: at.UTC()}
 }
 
+// String returns the reason and the message, or "" for the zero value.
+func (w Warning) String() string {
+	if w.Message == "" {
+		return w.Reason
+	}
+	return w.Reason + ": " + strings.TrimSuffix(w.Message, ".")
+}
+
 // Update replaces a warning if the other one is newer.
 func (w *Warning) Update(other Warning) {
 	if other.At.After(w.At) {

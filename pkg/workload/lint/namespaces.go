@@ -43,3 +43,20 @@ func Claimants(queues map[string]*queuev2.Queue) map[string][]string {
 	}
 	return claimants
 }
+
+// UnscheduledNamespaces returns the namespaces of a queue whose Ray workloads capmgr leaves to kube-scheduler. The configuration may be nil.
+func UnscheduledNamespaces(q *queuev2.Queue, config *v1alpha1.Config) (names []string) {
+	for _, name := range AllowedNamespaces(q) {
+		if config != nil && !config.Ray.Schedules(name) {
+			names = append(names, QuoteIfInvalid(name))
+		}
+	}
+	return names
+}
+
+// UnscheduledTexts returns what follows for a queue from such namespaces, and the remedy.
+func UnscheduledTexts(namespaces []string) (effect, remedy string) {
+	list := strings.Join(namespaces, " and ")
+	return "Ray workloads in " + list + " bypass the queue, or are denied their GPU pods if the policies are enforced",
+		"Add " + list + " to ray.namespaces in the capmgr configuration, or correct " + v1alpha1.AllowedNamespacesAnnotation
+}

@@ -1,0 +1,130 @@
+// Package health has the one rule by which the overview and the alerts tell whether a workload needs somebody.
+//
+// A workload is fine if it has the pods that it asks for and they are ready, if it is suspended or has finished, or if it waits for a known
+// reason that can end. Anything else is a problem: at once if it is known not to pass, and otherwise after Snapshot.Patience.
+package health
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// Symptom says in what way a workload is not fine.
+type Symptom string
+
+// These are the symptoms.
+const (
+	Fine          Symptom = ""
+	Fails         Symptom = "Fails"         // Kubelets report errors.
+	FailedToStart Symptom = "FailedToStart" // It was stopped for such errors, and has not run since.
+	Blocked       Symptom = "Blocked"       // It waits for something that only a person can change.
+	Stalled       Symptom = "Stalled"       // It has been starting or stopping for too long.
+	NotReady      Symptom = "NotReady"      // A pod has had its node for too long without being ready.
+	LacksPods     Symptom = "LacksPods"     // It runs, but does not get all the pods that it asks for.
+	CannotRecover Symptom = "CannotRecover" // It runs, but could not get a lost pod back.
+	CannotUpdate  Symptom = "CannotUpdate"  // It runs, but its queue would refuse more replicas or a new version.
+)
+
+// Verdict is what is wrong with a gang. The zero value means that it is fine.
+type Verdict struct {
+	Symptom Symptom
+	// Reason is one word, from the kubelet or from the status if they have one.
+	Reason string
+	// Pod is empty unless the problem is about one pod.
+	Pod string
+	// Since is zero if it is unknown.
+	Since time.Time
+	// Alerts is false for what the workload's own manifest asks for in vain, and for what may still pass.
+	Alerts bool
+}
+
+// Of judges a gang with its latest status.
+func Of(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
+	switch {
+	case g.Failure != nil:
+		f := g.Failure
+		return Verdict{Symptom: Fails, Reason: f.Reason, Pod: f.Pod, Since: f.Since, Alerts: g.Health == snapshot.Failing || g.Delay != nil}
+	case IsStoppedOnPurpose(g):
+		return Verdict{}
+	case g.FailedStarts != nil && g.Health != snapshot.Running:
+		return Verdict{Symptom: FailedToStart, Reason: g.FailedStarts.Last.Reason, Pod: g.FailedStarts.Last.Pod, Alerts: true}
+	case status.Reason == plan.Running && !status.Obstacle.WaitsForItself:
+		return ofRunning(g, status)
+	}
+	return ofWaiting(s, g, status)
+}
+
+// IsStoppedOnPurpose reports whether a gang is not meant to run.
+func IsStoppedOnPurpose(g *snapshot.Gang) bool {
+	return g.Deleted || g.End != nil || (g.Suspended && !g.Ray.SuspendedByCapmgr)
+}
+
+func ofRunning(g *snapshot.Gang, status *plan.Status) Verdict {
+	switch o, d := &status.Obstacle, g.Delay; {
+	case o.ToRecovery != "":
+		return Verdict{Symptom: CannotRecover, Reason: string(o.ToRecovery), Alerts: g.Invalid == ""}
+	case d != nil && d.Pod != "":
+		return Verdict{Symptom: NotReady, Reason: string(NotReady), Pod: d.Pod, Since: d.Since, Alerts: true}
+	case d != nil:
+		return Verdict{Symptom: LacksPods, Reason: string(plan.GangIncomplete), Since: d.Since, Alerts: true}
+	case o.ToUpdate != "":
+		return Verdict{Symptom: CannotUpdate, Reason: string(o.ToUpdate)}
+	case o.ToGrowth != "":
+		return Verdict{Symptom: LacksPods, Reason: string(o.ToGrowth)}
+	}
+	return Verdict{}
+}
+
+func ofWaiting(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
+	if isTerminatingInTime(g) && status.Reason == plan.GangIncomplete { // The replacements cannot be created yet.
+		return Verdict{}
+	}
+	since, wasInTransit := s.InTransit[g.ID]
+	isOverdue := wasInTransit && IsInTransit(g, status, s.Now) && s.Now.Sub(since) >= s.Patience+g.CheckpointTime
+	o := &status.Obstacle
+	// Non-preemptible work that fits the quota by itself gets its turn.
+	awaitsQuota := o.Limit.IsQuota && o.Limit.Resource.Of(gang.New(g).Minimum) <= o.Limit.Allowed
+	// A queue that buys nothing exceeds its scaling limits with any gang, but gets existing nodes when they become free.
+	exceedsAlone := o.ExceedsAlone && (status.Reason == plan.ScalingLimitReached || status.Reason == plan.BudgetExceeded)
+	switch needsAction := (o.NeedsAction && !awaitsQuota) || exceedsAlone || o.WaitsForItself; {
+	case needsAction && status.Reason != plan.Suspended && (isOverdue || !status.Provisional):
+		// A manifest with which the workload has been running is not the cause.
+		hasLostPods := g.WasComplete && !g.BelowMinimumSince.IsZero() && MayLast(status.Reason)
+		return Verdict{Symptom: Blocked, Reason: string(status.Reason), Alerts: isOverdue || hasLostPods}
+	case isOverdue:
+		return Verdict{Symptom: Stalled, Reason: string(status.Reason), Since: since, Alerts: true}
+	}
+	return Verdict{}
+}
+
+func isTerminatingInTime(g *snapshot.Gang) bool {
+	return g.StuckPod() == nil && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !p.TerminatesBy.IsZero() })
+}
+
+// MayLast reports whether a reason says by itself why a gang stays as it is. Any other reason should pass within minutes.
+func MayLast(reason plan.Reason) bool {
+	switch reason {
+	case plan.Running, plan.Finished,
+		// These end with other workloads, with the month, or with a shortage.
+		plan.WaitingForQuota, plan.NonPreemptibleOverQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable,
+		plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled,
+		// These are known mistakes, which are listed at once.
+		plan.QueueNotFound, plan.NotLeafQueue, plan.NotPermitted, plan.Misconfigured, plan.ExceedsLimit, plan.NoMatchingNodeGroup:
+		return true
+	}
+	return false
+}
+
+// IsInTransit reports whether a gang is in a state that should pass within minutes. A grace period, an earlier stage and a scheduling gate
+// may all take longer on purpose.
+func IsInTransit(g *snapshot.Gang, status *plan.Status, now time.Time) bool {
+	if MayLast(status.Reason) || IsStoppedOnPurpose(g) || g.Ray.SuspensionUndoneBy != "" {
+		return false
+	}
+	awaitsVictims := status.Reason == plan.WaitingForPreemption && status.ETA.After(now)
+	return !awaitsVictims && !isTerminatingInTime(g) && !g.ExpectedUntil.After(now) && len(g.SchedulingGates) == 0
+}

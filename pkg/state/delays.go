@@ -1,0 +1,63 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/containers"
+	"github.com/capmgr/capmgr/pkg/workload/owners"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// This file finds the pods that stay missing or not ready, whatever the cause. Each pod has its own clock, because a busy cluster may
+// always have one that is starting.
+
+// patience follows scheduling.failedStartTimeout only upwards. A shorter timeout for errors makes no pull and no boot faster.
+func (c *settings) patience() time.Duration {
+	return max(defaultFailedStartTimeout, ptr.Deref(duration(c.config.Scheduling.FailedStartTimeout), 0))
+}
+
+func (b *gangBuilder) setDelay(g *snapshot.Gang) {
+	if g.End != nil || g.Deleted || g.Suspended {
+		return
+	}
+	var longest snapshot.Delay
+	note := func(pod string, since time.Time) {
+		if !since.IsZero() && (longest.Since.IsZero() || since.Before(longest.Since)) {
+			longest = snapshot.Delay{Pod: pod, Since: since}
+		}
+	}
+	for _, p := range g.Members {
+		if !p.Ready && p.Node != "" && !p.Terminating && !isSpareServeWorker(g, p) {
+			note(p.Name, slices.MaxFunc([]time.Time{p.Started, containers.ReadinessChangedAt(p.Object)}, time.Time.Compare))
+		}
+	}
+	for k := range g.Groups {
+		if grp := &g.Groups[k]; grp.Workers != nil && !grp.Gated {
+			note("", grp.Workers.MissingSince)
+		}
+	}
+	if !longest.Since.IsZero() && !b.isBefore(b.snapshot.Now, longest.Since.Add(b.patience()), gangTimer(g.ID)) {
+		g.Delay = new(longest)
+	}
+}
+
+// isSpareServeWorker reports whether a worker of a RayService has joined its cluster and is not needed. KubeRay's probe calls such a worker
+// ready only while it has a replica.
+func isSpareServeWorker(g *snapshot.Gang, p *snapshot.Pod) bool {
+	return g.RootOwner.Kind == "RayService" && p.Group != ray.HeadGroup && p.RayNode != nil &&
+		(p.IsIdleRayNode() || g.Ray.Program.Serve.IsComplete)
+}
+
+// leavesPodsToOthers reports whether a RayCluster relies on capmgr's webhook in a namespace that the webhook ignores. It may be nil.
+func (c *settings) leavesPodsToOthers(rc *rayv1.RayCluster) bool {
+	if rc == nil || c.config.Webhook == nil || c.config.Ray.Schedules(rc.Namespace) {
+		return false
+	}
+	return owners.LeavesSchedulerOpen(&rc.Spec.HeadGroupSpec.Template.Spec) ||
+		slices.ContainsFunc(rc.Spec.WorkerGroupSpecs, func(g rayv1.WorkerGroupSpec) bool { return owners.LeavesSchedulerOpen(&g.Template.Spec) })
+}
