@@ -1256,6 +1256,10 @@ rules:
 - apiGroups: [karpenter.sh]
   resources: [nodepools]
   verbs: [list]
+# NodeClaims say which nodes have drifted, and when a drain deletes the pods that capmgr has protected.
+- apiGroups: [karpenter.sh]
+  resources: [nodeclaims]
+  verbs: [list]
 # Cluster Autoscaler may run in any namespace. This rule allows only lists that select the ConfigMap by its name.
 - apiGroups: [""]
   resources: [configmaps]

@@ -54,7 +54,7 @@ func (r replica) addScheduler(cluster *clusterState, recorder *ledger.Recorder, 
 	metrics.WatchPodless(cluster.cache.PodlessWorkloads)
 	pages.showScheduling(scheduling, certificate)
 	return errors.Join(r.mgr.Add(everyReplica(cluster.observer.Run)), r.mgr.Add(scheduling), r.mgr.Add(estimator),
-		r.mgr.Add(podEventReader{cluster, log.WithName("events")}),
+		r.mgr.Add(podEventReader{cluster, log.WithName("events")}), r.addNodeClaimReader(cluster.cache),
 		r.addAutoscalerFinder(cluster), r.mgr.Add(r.watchAbandoned(cluster, pages)), r.mgr.AddHealthzCheck("scheduling", scheduling.Healthy))
 }
 

@@ -67,3 +67,11 @@ func (g *Group) listReservations() []cloud.Reservation {
 	}
 	return listed
 }
+
+// SetNodeClaim sets what the NodeClaim of a node says.
+func (w *World) SetNodeClaim(node string, claim cloud.NodeClaim) {
+	claims := map[string]cloud.NodeClaim{}
+	maps.Copy(claims, w.manager.nodeClaims)
+	claims[node], w.manager.nodeClaims = claim, claims
+	w.manager.cache.SetNodeClaims(claims)
+}

@@ -34,6 +34,8 @@ type manager struct {
 	books bookkeeper
 	// autoscaler names the autoscaler that the manager finds in the cluster. It may be empty.
 	autoscaler string
+	// nodeClaims is what the manager reads about the nodes of Karpenter.
+	nodeClaims map[string]cloud.NodeClaim
 
 	// These fields are lost when the manager restarts.
 	config    *v1alpha1.Config
@@ -48,6 +50,7 @@ func (m *manager) start(config *v1alpha1.Config, saved memory.Memory, objects *s
 	m.config, m.cache, m.scheduler = config, state.New(config), scheduler.New(m.fit)
 	m.cache.Restore(saved)
 	m.cache.SetFoundAutoscaler(m.autoscaler)
+	m.cache.SetNodeClaims(m.nodeClaims)
 	m.books.open(config)
 	startInformers(m.cache, m.fitInformers, objects)
 	m.pollCloud()

@@ -106,6 +106,8 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	n.Interruption = cmp.Or(n.Interruption, b.deletionNotice(n), b.replacementNotice(n, member))
 	b.setSparedPods(n)
 	b.setBlockedDrain(n)
+	b.setDrainDeadline(n)
+	b.setBlockedDrift(n)
 	n.Cordoned = object.Spec.Unschedulable || n.Interruption != ""
 	n.Price, n.PriceAssumed = b.groups.nodePrice(n)
 	n.UnusableReason = b.unusableReason(object, n)

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
 // nodeCache holds the nodes.
@@ -17,6 +18,8 @@ type nodeCache struct {
 	byName           map[string]*corev1.Node
 	byInstance       map[string]string // byInstance maps instance IDs to node names.
 	capacityRequests map[string]string // capacityRequests maps node names to the value of their CapacityRequestAnnotation.
+
+	nodeClaims map[string]cloud.NodeClaim // nodeClaims is indexed by the name of the node.
 }
 
 func newNodeCache(t *tracker) *nodeCache {

@@ -199,6 +199,7 @@ var events = map[string]struct {
 
 	"expect-headline": {1, "TEXT: fail unless the headline of capmgr status contains the text", expectHeadline},
 	"expect-alerts":   {1, "N: fail unless N gangs raise CapmgrWorkloadFailing", expectAlerts},
+	"node-claim":      {2, "NODE drifted|DURATION: its NodeClaim drifts, or has this terminationGracePeriod", setNodeClaim},
 	"pod-event":       {4, "PATTERN REASON COUNT TEXT: the bound pods whose names match get this event now", podEvent},
 
 	"expect-protected": {2, "PREFIX N: fail unless N pods whose names begin so have do-not-disrupt", expectProtected},

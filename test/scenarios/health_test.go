@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
@@ -60,4 +61,14 @@ func expectAlerts(s *scenario, args []string) (string, error) {
 		return "", fmt.Errorf("the alerts are %+v", alerts)
 	}
 	return "", nil
+}
+
+func setNodeClaim(s *scenario, args []string) (string, error) {
+	if args[1] == "drifted" {
+		s.world.SetNodeClaim(args[0], cloud.NodeClaim{DriftedAt: s.world.Now})
+		return "", nil
+	}
+	period, err := parseDuration(args[1])
+	s.world.SetNodeClaim(args[0], cloud.NodeClaim{LimitsDrain: true, GracePeriod: period})
+	return "", err
 }

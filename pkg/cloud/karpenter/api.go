@@ -57,6 +57,7 @@ type nodeClaim struct {
 	metav1.ObjectMeta `json:"metadata"`
 	Spec              claimSpec `json:"spec"`
 	Status            struct {
+		NodeName   string              `json:"nodeName,omitempty"`
 		ProviderID string              `json:"providerID,omitempty"`
 		Capacity   corev1.ResourceList `json:"capacity,omitempty"`
 		Conditions []metav1.Condition  `json:"conditions,omitempty"`
@@ -133,9 +134,13 @@ func (p *Provider) getClass(ctx context.Context, ref classReference) (*nodeClass
 
 // listClaims returns the NodeClaims that have some labels.
 func (p *Provider) listClaims(ctx context.Context, labels client.MatchingLabels) ([]nodeClaim, error) {
+	return listClaims(ctx, p.client, labels)
+}
+
+func listClaims(ctx context.Context, c client.Reader, option client.ListOption) ([]nodeClaim, error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(NodeClaimKind.GroupVersion().WithKind("NodeClaimList"))
-	if err := p.client.List(ctx, list, labels); err != nil {
+	if err := c.List(ctx, list, option); err != nil {
 		return nil, fmt.Errorf("list NodeClaims: %w", err)
 	}
 	claims := make([]nodeClaim, len(list.Items))

@@ -86,6 +86,7 @@ func (f *finder) findNodeProblems() {
 		f.checkDrain(n, g)
 		f.checkKeptNode(n, g)
 		f.checkBlockedDrain(n)
+		f.checkBlockedDrift(n)
 	}
 	f.findOldNodes()
 	for reason, set := range unusable {
@@ -266,6 +267,25 @@ func (f *finder) checkDrain(n *snapshot.Node, g *snapshot.NodeGroup) {
 		p.Effect = message.Sentences(p.Effect, message.Format("The node costs %s/h", Hourly(g.Price)))
 	}
 	f.add("drain/"+n.Name, p)
+}
+
+// checkBlockedDrift lists a drifted node that Karpenter leaves in place for the sake of pods that capmgr protects.
+func (f *finder) checkBlockedDrift(n *snapshot.Node) {
+	d := n.BlockedDrift
+	if d == nil {
+		return
+	}
+	p := finding{
+		Class:      ResolvesItself,
+		endUnknown: true,
+		Since:      d.Since,
+		Cause:      message.Format("%s has drifted", message.Node(n.Name).Capitalized()),
+		Effect:     message.Format("Karpenter does not replace it while capmgr protects %s", f.workloadsOf(d.Pods)),
+	}
+	if f.Snapshot.Now.Sub(d.Since) >= snapshot.DriftNotice {
+		p.Class, p.Help = Wastes, message.Plain("Cordon the node, and restart these workloads when their users have saved their work")
+	}
+	f.add("drifted/"+n.Name, p)
 }
 
 // cordonedSince returns when a node was cordoned, or zero if its taint does not record the time.

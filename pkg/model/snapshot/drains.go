@@ -18,7 +18,12 @@ func ForbidsDisruption(p *corev1.Pod) bool {
 type BlockedDrain struct {
 	Since time.Time // Since is when capmgr began to warn about it.
 	Pods  []*Pod
+	// Deadline is when capmgr stops the pods, ahead of the NodePool's terminationGracePeriod. It is zero if Karpenter waits for ever.
+	Deadline time.Time
 }
+
+// DriftNotice is how long a drifted node may wait for protected pods before an administrator should act.
+const DriftNotice = 7 * 24 * time.Hour
 
 // DrainNotice is how long the owner of work without an end is warned before its protection may be withdrawn.
 const DrainNotice = 24 * time.Hour

@@ -59,13 +59,15 @@ type Node struct {
 	OutdatedSince time.Time
 	// BlockedDrain is nil unless the node is being deleted, and waits for pods that capmgr has protected.
 	BlockedDrain *BlockedDrain
+	// BlockedDrift is nil unless such pods keep Karpenter from replacing one of its own nodes that has drifted.
+	BlockedDrift *BlockedDrain
 
 	// AwaitedUntil is set while a new node still lacks something that its gang needs, such as a label, or while other schedulers have the
 	// first turn on it. At that time the wait ends, and the node becomes usable as it is.
 	AwaitedUntil time.Time
 
-	// DrainAt is when the node is drained, ahead of the end of its Capacity Block or the start of its maintenance. It is zero if no end is
-	// known.
+	// DrainAt is when the node is drained, ahead of the end of its Capacity Block, the start of its maintenance, or Karpenter's
+	// deadline. It is zero if no end is known.
 	DrainAt time.Time
 
 	// UnhealthyGPUs lists the node's GPUs that must not be used. Allocatable does not include them.

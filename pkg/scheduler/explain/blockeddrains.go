@@ -18,6 +18,8 @@ func (x *Explainer) addBlockedDrain(o *facts.Outcome, s *plan.Status) {
 // EndOfProtection says for how long a gang may block a drain, beginning with "until".
 func EndOfProtection(s *snapshot.Snapshot, g *snapshot.Gang, d *snapshot.BlockedDrain) string {
 	switch until := s.ProtectedUntil(g, d); {
+	case !d.Deadline.IsZero():
+		return "until " + date(d.Deadline) + " at the latest, and stops them then, ahead of the terminationGracePeriod of the NodePool"
 	case until.IsZero():
 		return "until it ends"
 	case g.IsReplica() || g.IsAbandoned():
