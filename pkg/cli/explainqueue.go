@@ -116,6 +116,10 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 	if claimed := lint.ClaimedNamespaces(q); len(claimed) > 0 {
 		e.Notes = append(e.Notes, fmt.Sprintf("It is the default queue of the namespaces %q, and no others may use it", claimed))
 	}
+	if namespaces := lint.UnscheduledNamespaces(q, config); len(namespaces) > 0 {
+		effect, remedy := lint.UnscheduledTexts(namespaces)
+		e.Notes = append(e.Notes, effect+". "+remedy)
+	}
 	e.addMistakes(q, queues)
 	e.addScalingLimits(path, queues, config)
 	e.addConfiguration(config, path)

@@ -246,6 +246,15 @@ func (*podConn) SetDeadline(time.Time) error      { return nil } // Requests end
 func (*podConn) SetReadDeadline(time.Time) error  { return nil }
 func (*podConn) SetWriteDeadline(time.Time) error { return nil }
 
+// AnswerError is a refusal by the manager, with its HTTP status.
+type AnswerError struct {
+	Status int
+	text   string
+}
+
+// Error quotes the manager.
+func (e AnswerError) Error() string { return "the manager answered: " + e.text }
+
 // ask sends a request to the manager, and decodes its JSON answer into result.
 func (t *leaderTransport) ask(ctx context.Context, method, path string, body []byte, result any) error {
 	r, err := http.NewRequestWithContext(ctx, method, "https://capmgr"+path, bytes.NewReader(body))
@@ -263,7 +272,7 @@ func (t *leaderTransport) ask(ctx context.Context, method, path string, body []b
 		if mistake, is := strings.CutPrefix(answer, "invalid request: "); is {
 			return errors.New(mistake) // The user has to correct it, and need not know that the manager has found it.
 		}
-		return fmt.Errorf("the manager answered: %s", answer)
+		return AnswerError{response.StatusCode, answer}
 	}
 	if err := json.NewDecoder(input.Limit(response.Body, maxAnswerSize)).Decode(result); err != nil {
 		return fmt.Errorf("read the answer of capmgr: %w", err)
@@ -276,10 +285,10 @@ func AskManager(ctx context.Context, c client.Client, rc *rest.Config, namespace
 	return managerIn(namespace, c, rc).ask(ctx, http.MethodPost, path, nil, result)
 }
 
-// AskForOverview returns what capmgr status shows for the manager in a namespace.
+// AskForOverview returns what capmgr status --all shows for the manager in a namespace.
 func AskForOverview(ctx context.Context, c client.Client, rc *rest.Config, namespace string) (*overview.Overview, error) {
 	o := &overview.Overview{}
-	return o, managerIn(namespace, c, rc).ask(ctx, http.MethodGet, overviewURL(false), nil, o)
+	return o, managerIn(namespace, c, rc).ask(ctx, http.MethodGet, overviewURL(true), nil, o)
 }
 
 // managerIn returns a transport to the manager in a namespace, for commands that have no managerFlags.

@@ -11,6 +11,9 @@ import (
 // AWSAccessPath is where the manager checks its AWS permissions for `capmgr doctor`.
 const AWSAccessPath = "/doctor/aws"
 
+// VersionPath is where the manager tells `capmgr doctor` its version.
+const VersionPath = "/doctor/version"
+
 // forDoctor serves the result of a check. It only answers users who may create pods in capmgr's namespace, because
 // they could use the manager's role anyway.
 func (u *uiServer) forDoctor(check func(context.Context) any) http.HandlerFunc {

@@ -23,6 +23,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/manager/webhook"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/util/kube"
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 // uiServer serves /ui on the leader. Standbys do not listen at all, which is how clients find the leader.
@@ -44,6 +45,7 @@ type uiServer struct {
 func newUIServer(o Options, rc *rest.Config, config *v1alpha1.Config) *uiServer {
 	u := &uiServer{address: o.UIAddress, rc: rc, config: config, checkCloudAccess: o.CheckCloudAccess}
 	u.Now, u.Cluster = time.Now, config.AWS.ClusterName
+	u.routes.HandleFunc("POST "+VersionPath, u.forDoctor(func(context.Context) any { return version.Get() }))
 	return u
 }
 

@@ -93,6 +93,7 @@ it. With --dry-run=client, the configuration is checked only if you pass --confi
 			}
 			if dryRun == "client" && cmd.Flags().Changed("config") {
 				o.warnAboutPurchases(cmd, nil)
+				o.warnAboutNamespaces(cmd)
 			}
 			if output == "yaml" || dryRun != "none" {
 				return printManifests(cmd.OutOrStdout(), o.objects())
@@ -254,6 +255,7 @@ func (o queueOptions) create(cmd *cobra.Command, dryRun bool) error {
 		}
 	}
 	o.warnAboutPurchases(cmd, others)
+	o.warnAboutNamespaces(cmd)
 	if config, err := cli.ConfigOf(cmd); err == nil {
 		known := groupsOfManager(cmd.Context(), c, rc, config)
 		for _, warning := range capacityWarnings(cmd.Context(), c, karpenter.New(c), config, known, o.queue()) {
@@ -273,6 +275,18 @@ func (o queueOptions) checkClaims(queues map[string]*queuev2.Queue) error {
 		}
 	}
 	return nil
+}
+
+// warnAboutNamespaces warns if ray.namespaces lacks a namespace of the queue. It says nothing if the configuration cannot be read.
+func (o queueOptions) warnAboutNamespaces(cmd *cobra.Command) {
+	if len(o.namespaces) == 0 {
+		return
+	}
+	config, _ := cli.ConfigOf(cmd)
+	if namespaces := lint.UnscheduledNamespaces(o.queue(), config); len(namespaces) > 0 {
+		effect, remedy := lint.UnscheduledTexts(namespaces)
+		cli.Warn(cmd, effect+". "+remedy)
+	}
 }
 
 // warnAboutPurchases warns if the queue has a budget, but capmgr will buy too few nodes for it. It says nothing if it cannot know, because

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"net/http"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,6 +19,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/gpu/dcgm"
 	"github.com/capmgr/capmgr/pkg/manager"
 	"github.com/capmgr/capmgr/pkg/util/kube"
@@ -123,6 +125,16 @@ func examine(ctx context.Context, config *v1alpha1.Config, rc *rest.Config) (doc
 		Measurements: func(ctx context.Context) (results dcgm.Results, err error) {
 			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.MeasurementsPath, &results)
 			return results, err
+		},
+		Overview: func(ctx context.Context) (*overview.Overview, error) {
+			return cli.AskForOverview(ctx, c, rc, config.LeaderElection.Namespace)
+		},
+		RunsOtherVersion: func(ctx context.Context) bool {
+			var running string
+			var answer cli.AnswerError
+			err := cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.VersionPath, &running)
+			predatesPath := errors.As(err, &answer) && (answer.Status == http.StatusNotFound || answer.Status == http.StatusMethodNotAllowed)
+			return predatesPath || (err == nil && running != version.Get())
 		},
 		AskManager: func(ctx context.Context) (access doctor.Access, err error) {
 			err = cli.AskManager(ctx, c, rc, config.LeaderElection.Namespace, manager.AWSAccessPath, &access)

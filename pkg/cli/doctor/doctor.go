@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/gpu/dcgm"
 )
 
@@ -44,6 +45,10 @@ type Doctor struct {
 	PriceProblem func(context.Context) (string, error)
 	// Measurements returns what the running manager has read from dcgm-exporter.
 	Measurements func(context.Context) (dcgm.Results, error)
+	// Overview returns what capmgr status shows. If it is nil, running workloads are not checked.
+	Overview func(context.Context) (*overview.Overview, error)
+	// RunsOtherVersion reports whether the running manager is known to have another version than this program. It may be nil.
+	RunsOtherVersion func(context.Context) bool
 	// Leader returns the identity of the running leader, or "" if there is none.
 	Leader func(context.Context) (string, error)
 	Now    func() time.Time

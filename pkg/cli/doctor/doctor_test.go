@@ -35,6 +35,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/gpu/dcgm"
 )
 
@@ -43,6 +44,9 @@ var now = time.Date(2026, 7, 20, 9, 0, 0, 0, time.UTC)
 // setup is a cluster and an AWS account. newSetup returns one as deploy/eks describes it, and each test changes one
 // thing.
 type setup struct {
+	overview         overview.Overview
+	runsOtherVersion bool
+
 	config       *v1alpha1.Config
 	objects      map[string]client.Object // by kind/name
 	groups       []aws.GroupSettings
@@ -203,6 +207,8 @@ func (s *setup) run(t *testing.T) Report {
 			return s.groups, s.awsError
 		},
 	}
+	d.Overview = func(context.Context) (*overview.Overview, error) { return &s.overview, nil }
+	d.RunsOtherVersion = func(context.Context) bool { return s.runsOtherVersion }
 	return d.Run(t.Context())
 }
 

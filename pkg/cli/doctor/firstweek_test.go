@@ -10,6 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
 func (s *setup) add(t *testing.T, manifest string) {
@@ -46,5 +48,25 @@ status: {nodeName: old, conditions: [{type: Drifted, status: "True", lastTransit
 		if got := s.severityOf(t, "has drifted"); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
+	}
+}
+
+func TestMistakesThatHurtLater(t *testing.T) {
+	s := newSetup(t)
+	s.config.Ray.Namespaces = []string{"visoin"}
+	s.objects["queue/team-a"].SetAnnotations(map[string]string{v1alpha1.AllowedNamespacesAnnotation: "vision"})
+	s.overview.Problems = []overview.Problem{{Class: overview.AtRisk, Cause: message.Spans{{Text: "chat may not get a lost pod back"}}}}
+	for words, want := range map[string]Severity{"Add vision to ray.namespaces": Warning, "is in ray.namespaces": Info, "lost pod": Warning} {
+		if got := s.severityOf(t, words); got != want {
+			t.Errorf("%s: got %q, want %q", words, got, want)
+		}
+	}
+}
+
+func TestNewPermissionBeforeAnUpgrade(t *testing.T) {
+	s := newSetup(t)
+	s.denied, s.runsOtherVersion = "nodeclaims", true
+	if got := s.severityOf(t, "may not list nodeclaims"); got != Info {
+		t.Errorf("got %q", got)
 	}
 }

@@ -7,11 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
@@ -27,6 +30,49 @@ func contestedNamespaces(queues map[string]*queuev2.Queue) (findings []Finding) 
 				Message:  "is claimed by the queues " + strings.Join(names, " and ") + ": its workloads without a queue label stay pending",
 				Remedy:   "Keep the annotation " + v1alpha1.NamespaceDefaultAnnotation + " on only one of them",
 			})
+		}
+	}
+	return findings
+}
+
+// unscheduledNamespaces names the queues whose namespaces ray.namespaces lacks.
+func (d *Doctor) unscheduledNamespaces(queues map[string]*queuev2.Queue) (findings []Finding) {
+	for _, name := range slices.Sorted(maps.Keys(queues)) {
+		if namespaces := lint.UnscheduledNamespaces(queues[name], d.Config); len(namespaces) > 0 {
+			effect, remedy := lint.UnscheduledTexts(namespaces)
+			findings = append(findings, Finding{Severity: Warning, Object: "queue/" + name, Message: effect, Remedy: remedy})
+		}
+	}
+	return findings
+}
+
+// missingNamespaces names the entries of ray.namespaces that may be misspelled. A team's namespace is often created after the installation,
+// so this alone does not fail the command.
+func (d *Doctor) missingNamespaces(ctx context.Context) (findings []Finding) {
+	for _, name := range d.Config.Ray.Namespaces {
+		if apierrors.IsNotFound(d.API.Get(ctx, client.ObjectKey{Name: name}, &corev1.Namespace{})) {
+			findings = append(findings, Finding{
+				Severity: Info, Object: "namespace/" + name, Message: "is in ray.namespaces and does not exist",
+				Remedy: "Create the namespace, or correct ray.namespaces",
+			})
+		}
+	}
+	return findings
+}
+
+// workloadsAtRisk repeats what the manager says about running workloads that could not get a lost pod back. Another check reports a manager
+// that does not run.
+func (d *Doctor) workloadsAtRisk(ctx context.Context) (findings []Finding) {
+	if d.Overview == nil {
+		return nil
+	}
+	o, err := d.Overview(ctx)
+	if err != nil {
+		return nil
+	}
+	for _, p := range o.Problems {
+		if p.Class == overview.AtRisk {
+			findings = append(findings, Finding{Severity: Warning, Message: p.Cause.String() + ". " + p.Effect.String(), Remedy: p.Help.String()})
 		}
 	}
 	return findings

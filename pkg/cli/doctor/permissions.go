@@ -59,12 +59,16 @@ func (d *Doctor) checkPermissions(ctx context.Context) ([]Finding, error) {
 			denied[resource] = append(denied[resource], p.Verb)
 		}
 	}
+	severity, note := Error, ""
+	if len(denied) > 0 && d.RunsOtherVersion != nil && d.RunsOtherVersion(ctx) {
+		severity, note = Info, ", which the chart of this version grants. The running manager has another version, and may not need it"
+	}
 	var findings []Finding
 	for _, resource := range slices.Sorted(maps.Keys(denied)) {
 		findings = append(findings, Finding{
-			Severity: Error,
+			Severity: severity,
 			Object:   "serviceaccount/" + serviceAccount,
-			Message:  fmt.Sprintf("may not %s %s", strings.Join(denied[resource], ", "), resource),
+			Message:  fmt.Sprintf("may not %s %s%s", strings.Join(denied[resource], ", "), resource, note),
 			Remedy:   d.upgrade(),
 		})
 	}

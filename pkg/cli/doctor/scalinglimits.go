@@ -31,7 +31,8 @@ func (d *Doctor) checkTeams(ctx context.Context) ([]Finding, error) {
 	queues := lint.ByName(list)
 	s := d.limitsOf(queues)
 	open, err := d.openQueues(ctx, s)
-	return slices.Concat(d.liftedDefaults(), d.unaffordableQuotas(ctx, s), d.quotasBeyondCluster(ctx, s), contestedNamespaces(queues), open), err
+	return slices.Concat(d.liftedDefaults(), d.unaffordableQuotas(ctx, s), d.quotasBeyondCluster(ctx, s), contestedNamespaces(queues), open,
+		d.unscheduledNamespaces(queues), d.missingNamespaces(ctx), d.workloadsAtRisk(ctx)), err
 }
 
 // limitsOf returns a snapshot that has only the GPU quotas and the scaling limits.
