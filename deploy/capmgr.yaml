@@ -1899,6 +1899,11 @@ rules:
 - apiGroups: [""]
   resources: [pods/portforward]
   verbs: [get, create]
+# `capmgr explain` warns if no manager is running.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [capmgr]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role

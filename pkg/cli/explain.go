@@ -95,10 +95,11 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	}
 	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
 	manager.userNamespace = flags.userNamespace()
+	config := sync.OnceValues(func() (*v1alpha1.Config, error) { return ConfigOf(cmd) })
+	Warn(cmd, outageWarnings(cmd.Context(), cluster{c, config}, manager.namespace, time.Now())...)
 	if target.Kind == "queue" {
 		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name, func() []usage.Budget { return manager.budgets(cmd.Context()) })
 	}
-	config := sync.OnceValues(func() (*v1alpha1.Config, error) { return ConfigOf(cmd) })
 	if cmd.Flags().Changed("config") { // Unlike a ConfigMap that the user may not read, a wrong file must not be ignored.
 		if _, err := config(); err != nil {
 			return err

@@ -13,6 +13,11 @@ rules:
 - apiGroups: [""]
   resources: [pods/portforward]
   verbs: [get, create]
+# `capmgr explain` warns if no manager is running.
+- apiGroups: [coordination.k8s.io]
+  resources: [leases]
+  resourceNames: [capmgr]
+  verbs: [get]
 ---
 # capmgr authenticates users by their client certificates, as the API server does. It needs to read the CA that the API
 # server publishes for this purpose.
