@@ -20,7 +20,7 @@ import (
 
 // AddConfigFlags adds the flags that ConfigOf reads in addition to the flags of AddClusterFlags.
 func AddConfigFlags(cmd *cobra.Command) {
-	cmd.Flags().String("config", "", "configuration file (default: the configuration of the manager in the cluster)")
+	cmd.Flags().String("config", "", "configuration file, or values of the chart (default: the configuration of the manager in the cluster)")
 	cmd.Flags().String("manager-namespace", "capmgr-system", "namespace of capmgr")
 }
 

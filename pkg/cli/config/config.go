@@ -15,9 +15,9 @@ import (
 // maxSize is far more than would fit into the chart's ConfigMap.
 const maxSize input.MiB = 16
 
-// Load is like Read, but prints warnings to standard error, as kubectl does.
+// Load is like ReadFileOrValues, but prints warnings to standard error, as kubectl does.
 func Load(path string) (*v1alpha1.Config, error) {
-	return Read(path, func(warning string) { fmt.Fprintf(terminal.Stderr, "Warning: %s: %s\n", path, warning) })
+	return ReadFileOrValues(path, func(warning string) { fmt.Fprintf(terminal.Stderr, "Warning: %s: %s\n", path, warning) })
 }
 
 // Read reads the configuration file at path, sets defaults and validates it.

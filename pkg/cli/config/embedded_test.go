@@ -19,9 +19,15 @@ func TestEmbeddedConfiguration(t *testing.T) {
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		_, err := config.Load(path)
+		_, err := config.Read(path, func(string) {})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got the error %v, want %q", text, err, want)
 		}
+	}
+}
+
+func TestCommandsAcceptValuesOfTheChart(t *testing.T) {
+	if loaded, err := config.Load("../../../examples/argocd/values.yaml"); err != nil || len(loaded.Ray.Namespaces) == 0 {
+		t.Errorf("got %+v, %v", loaded, err)
 	}
 }
