@@ -34,8 +34,7 @@ func watchGPUs(ctx context.Context, proc string, r *reporter, log *slog.Logger) 
 		return err
 	}
 	podOf := func(pid uint32) types.UID { return nvidia.PodOf(proc, pid) }
-	nvidia.New(nvml.New(), strings.TrimSpace(string(bootID)), last, podOf, log).Run(ctx, r.report)
-	return nil
+	return nvidia.New(nvml.New(), strings.TrimSpace(string(bootID)), last, podOf, log).Run(ctx, r.report)
 }
 
 // lastReport returns the report that is stored on the GPUNode, or nil if there is none. It retries for up to giveUpAfter.

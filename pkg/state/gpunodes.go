@@ -2,6 +2,7 @@ package state
 
 import (
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/types"
@@ -88,7 +89,7 @@ func (c *gpuCache) setGPUHealth(n *snapshot.Node) {
 	if report == nil {
 		return
 	}
-	n.DriverError = report.DriverError
+	n.DriverError = DriverErrorOf(report)
 	if n.DriverError != "" && report.DriverErrorSince != nil {
 		n.DriverErrorSince = report.DriverErrorSince.Time
 	}
@@ -97,4 +98,13 @@ func (c *gpuCache) setGPUHealth(n *snapshot.Node) {
 			n.UnhealthyGPUs = append(n.UnhealthyGPUs, snapshot.UnhealthyGPU{UUID: g.UUID, Problem: g.Problem})
 		}
 	}
+}
+
+// DriverErrorOf returns what a report says against NVIDIA's driver. Older agents also report that their own container lacks the library,
+// although the GPUs may work. A node that really has no driver offers no GPUs.
+func DriverErrorOf(report *v1alpha1.GPUNode) string {
+	if strings.Contains(report.DriverError, "ERROR_LIBRARY_NOT_FOUND") {
+		return ""
+	}
+	return report.DriverError
 }

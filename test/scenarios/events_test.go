@@ -197,10 +197,11 @@ var events = map[string]struct {
 	"expect-overview":   {1, "TEXT: fail unless what capmgr status knows contains the text", expectOverview},
 	"expect-total-cost": {1, "DOLLARS: fail if the ledger has more in all; print the sum", expectTotalCost},
 
-	"expect-headline": {1, "TEXT: fail unless the headline of capmgr status contains the text", expectHeadline},
-	"expect-alerts":   {1, "N: fail unless N gangs raise CapmgrWorkloadFailing", expectAlerts},
-	"node-claim":      {2, "NODE drifted|DURATION: its NodeClaim drifts, or has this terminationGracePeriod", setNodeClaim},
-	"pod-event":       {4, "PATTERN REASON COUNT TEXT: the bound pods whose names match get this event now", podEvent},
+	"expect-headline":     {1, "TEXT: fail unless the headline of capmgr status contains the text", expectHeadline},
+	"expect-alerts":       {1, "N: fail unless N gangs raise CapmgrWorkloadFailing", expectAlerts},
+	"node-claim":          {2, "NODE drifted|DURATION: its NodeClaim drifts, or has this terminationGracePeriod", setNodeClaim},
+	"agent-lacks-library": {1, "PREFIX: on such nodes, an older capmgr-agent reports that it cannot load NVIDIA's library", agentLacksLibrary},
+	"pod-event":           {4, "PATTERN REASON COUNT TEXT: the bound pods whose names match get this event now", podEvent},
 
 	"expect-protected": {2, "PREFIX N: fail unless N pods whose names begin so have do-not-disrupt", expectProtected},
 	"expect-charged":   {3, "KIND/NAME CATEGORY DOLLARS: fail unless the ledger has at least that much for the workload", expectCharged},

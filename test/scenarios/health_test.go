@@ -11,6 +11,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/health"
@@ -70,5 +71,18 @@ func setNodeClaim(s *scenario, args []string) (string, error) {
 	}
 	period, err := parseDuration(args[1])
 	s.world.SetNodeClaim(args[0], cloud.NodeClaim{LimitsDrain: true, GracePeriod: period})
+	return "", err
+}
+
+func agentLacksLibrary(s *scenario, args []string) (_ string, err error) {
+	const problem = "load NVIDIA's driver: ERROR_LIBRARY_NOT_FOUND"
+	for _, n := range s.world.Nodes() {
+		if strings.HasPrefix(n.Name, args[0]) {
+			err = errors.Join(err, s.world.ReportGPUs(n.Name, v1alpha1.GPUNodeReport{
+				DriverError: problem, DriverErrorSince: new(n.CreationTimestamp), Problem: problem,
+				GPUs: s.gpusOf(n), // The real report has none, but the invariants would then take the node for one without GPUs.
+			}))
+		}
+	}
 	return "", err
 }

@@ -70,3 +70,12 @@ func TestNewPermissionBeforeAnUpgrade(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestAgentKeepsExiting(t *testing.T) {
+	s := newSetup(t)
+	s.add(t, `{apiVersion: v1, kind: Pod, metadata: {namespace: capmgr-system, name: agent, labels: {app.kubernetes.io/name: capmgr-agent}},
+status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}}]}}`)
+	if got := s.severityOf(t, "agent.runtimeClassName"); got != Warning {
+		t.Errorf("got %q", got)
+	}
+}

@@ -5,6 +5,7 @@ package nvidia
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -28,6 +29,11 @@ const (
 	// slowdownFor is how long a GPU must be slowed down before that is reported, because short peaks are normal.
 	slowdownFor = time.Minute
 )
+
+// ErrNoLibrary means that the container lacks NVIDIA's library, which says nothing about the GPUs. A runtime adds the library only when it
+// creates a container, so the agent has to exit in order to try again.
+var ErrNoLibrary = errors.New("libnvidia-ml.so.1 is missing from this container; " +
+	"if this lasts, set the chart value agent.runtimeClassName to NVIDIA's RuntimeClass, which is usually nvidia")
 
 // Monitor reads the GPUs of a node. It does nothing until Run is called.
 type Monitor struct {
@@ -78,13 +84,18 @@ func New(
 }
 
 // Run calls report with each reading until the context ends. If the driver stops answering, Run reports that as an error, and it
-// resumes normal reports when the driver answers again.
-func (m *Monitor) Run(ctx context.Context, report func(v1alpha1.GPUNodeReport)) {
-	readings := make(chan v1alpha1.GPUNodeReport)
+// resumes normal reports when the driver answers again. The only error that it returns is ErrNoLibrary.
+func (m *Monitor) Run(ctx context.Context, report func(v1alpha1.GPUNodeReport)) error {
+	readings, lacksLibrary := make(chan v1alpha1.GPUNodeReport), make(chan struct{})
 	go func() { // The readings need their own goroutine, because a call to the driver may never return.
 		for ctx.Err() == nil {
+			err := m.readGPUs()
+			if errors.Is(err, nvml.ERROR_LIBRARY_NOT_FOUND) {
+				close(lacksLibrary)
+				return
+			}
 			select {
-			case readings <- m.read():
+			case readings <- m.reportOf(err):
 				m.awaitEvent(ctx)
 			case <-ctx.Done():
 			}
@@ -100,16 +111,17 @@ func (m *Monitor) Run(ctx context.Context, report func(v1alpha1.GPUNodeReport)) 
 			}
 			last.DriverError = "NVIDIA's driver does not answer"
 			last.Problem = last.DriverError
+		case <-lacksLibrary:
+			return ErrNoLibrary
 		case <-ctx.Done():
-			return
+			return nil
 		}
 		report(last)
 	}
 }
 
-// read reads the GPUs once.
-func (m *Monitor) read() v1alpha1.GPUNodeReport {
-	err := m.readGPUs()
+// reportOf returns the report after a reading with the given result.
+func (m *Monitor) reportOf(err error) v1alpha1.GPUNodeReport {
 	switch {
 	case err == nil:
 		m.driverErrorSince = nil

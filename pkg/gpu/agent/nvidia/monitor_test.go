@@ -335,7 +335,7 @@ func TestDriverErrors(t *testing.T) {
 	t.Run("not loaded at first", func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNode(1)
-			n.err = nvml.ERROR_LIBRARY_NOT_FOUND
+			n.err = nvml.ERROR_DRIVER_NOT_LOADED
 			n.changes = []change{{time.Minute, func(n *node) { n.err = nvml.SUCCESS }}}
 			began := time.Now()
 			last := n.run(t, nil, 2*time.Minute)
@@ -343,7 +343,7 @@ func TestDriverErrors(t *testing.T) {
 				t.Errorf("at the end: got %+v", last)
 			}
 			first := n.reports[0]
-			if !strings.Contains(first.DriverError, "ERROR_LIBRARY_NOT_FOUND") ||
+			if !strings.Contains(first.DriverError, "ERROR_DRIVER_NOT_LOADED") ||
 				!first.DriverErrorSince.Time.Equal(began) || first.Problem != first.DriverError {
 				t.Errorf("at first: got %+v", first)
 			}
