@@ -70,10 +70,22 @@ func Family(instanceType string) string {
 
 // Template returns what an EKS node of the instance type offers to pods with the default settings of the kubelet. It has no
 // labels and no taints.
-func (t InstanceType) Template() cloud.NodeTemplate {
+func (t InstanceType) Template() cloud.NodeTemplate { return t.TemplateWith(t.DefaultReserves()) }
+
+// Reserves is what a kubelet withholds from pods. Memory is in bytes.
+type Reserves struct{ MilliCPU, Memory, EvictionThreshold int64 }
+
+// DefaultReserves returns what EKS reserves, which depends on the maximum number of pods.
+func (t InstanceType) DefaultReserves() Reserves {
+	const base, perPod, eviction = 255 << 20, 11 << 20, 100 << 20
+	return Reserves{MilliCPU: reservedMilliCPU(t.VCPUs), Memory: base + perPod*t.Pods, EvictionThreshold: eviction}
+}
+
+// TemplateWith is like Template, for a kubelet with other reserves.
+func (t InstanceType) TemplateWith(r Reserves) cloud.NodeTemplate {
 	return cloud.NodeTemplate{
-		MilliCPU:  t.VCPUs*1000 - reservedMilliCPU(t.VCPUs),
-		Memory:    max(0, usableMemory(t.Memory)-reservedMemory(t.Pods)),
+		MilliCPU:  max(0, t.VCPUs*1000-r.MilliCPU),
+		Memory:    max(0, usableMemory(t.Memory)-r.Memory-r.EvictionThreshold),
 		GPUs:      t.GPUs,
 		GPUModel:  t.GPUModel,
 		GPUMemory: t.GPUMemory,
@@ -91,9 +103,3 @@ func reservedMilliCPU(cores int64) int64 {
 
 // usableMemory subtracts the 7.5 % that Karpenter allows for the hypervisor and the kernel, and rounds down to whole MiB.
 func usableMemory(bytes int64) int64 { return (bytes >> 20) * 925 / 1000 << 20 }
-
-// reservedMemory returns what EKS reserves for a maximum number of pods, including the eviction threshold.
-func reservedMemory(pods int64) int64 {
-	const kubeReserved, perPod, eviction = 255 << 20, 11 << 20, 100 << 20
-	return kubeReserved + perPod*pods + eviction
-}

@@ -53,6 +53,8 @@ type nodePool struct {
 	} `json:"spec"`
 }
 
+func (p *nodePool) isAutoMode() bool { return p.Spec.Template.Spec.NodeClassRef.Group == autoModeGroup }
+
 type nodeClaim struct {
 	metav1.ObjectMeta `json:"metadata"`
 	Spec              claimSpec `json:"spec"`
@@ -91,7 +93,8 @@ type nodeClass struct {
 				VolumeSize string `json:"volumeSize"`
 			} `json:"ebs"`
 		} `json:"blockDeviceMappings"`
-		InstanceStorePolicy string `json:"instanceStorePolicy"`
+		Kubelet             kubelet `json:"kubelet"`
+		InstanceStorePolicy string  `json:"instanceStorePolicy"`
 		NetworkInterfaces   []struct {
 			InterfaceType string `json:"interfaceType"`
 		} `json:"networkInterfaces"`

@@ -94,7 +94,7 @@ func (b *blueprint) zones(g cloud.GroupConfig) (zones []string) {
 
 // template describes a new node of a group.
 func (b *blueprint) template(g cloud.GroupConfig) cloud.NodeTemplate {
-	t := g.Pool.Template
+	t := b.class.Spec.Kubelet.applyTo(g.Pool.Template, g.Pool.InstanceType)
 	t.Labels = b.claimLabels()
 	required := b.requirements()
 	for _, r := range required {
@@ -117,7 +117,7 @@ func (b *blueprint) template(g cloud.GroupConfig) cloud.NodeTemplate {
 	for _, taint := range b.Spec.Template.Spec.StartupTaints {
 		t.StartupTaints = append(t.StartupTaints, taint.Key)
 	}
-	t.Resources = map[string]string{string(corev1.ResourceEphemeralStorage): fmt.Sprintf("%dGi", b.class.storageGiB(g.Pool.InstanceType))}
+	t.Resources = map[string]string{string(corev1.ResourceEphemeralStorage): fmt.Sprintf("%dGi", b.storageGiB(g.Pool.InstanceType))}
 	if count, _ := b.class.efas(g.Pool.InstanceType); count > 0 {
 		t.Resources[catalog.EFAResource] = fmt.Sprint(count)
 	}
@@ -130,19 +130,33 @@ func (b *blueprint) version() string {
 }
 
 // storageGiB estimates the allocatable ephemeral storage from the largest volume, or from the local disks if they are used instead.
-func (c *nodeClass) storageGiB(instanceType string) int64 {
-	volume := int64(20) // This is Karpenter's default.
-	for _, m := range c.Spec.BlockDeviceMappings {
+func (b *blueprint) storageGiB(instanceType string) int64 {
+	listed, _ := catalog.Lookup(instanceType)
+	volume, local := b.volumeGiB(), listed.LocalNVMeGB*1e9>>30
+	switch {
+	case b.isAutoMode():
+		volume = max(volume, local)
+	case b.class.Spec.InstanceStorePolicy == "RAID0" && local > 0:
+		volume = local
+	}
+	// The kubelet keeps 10 % free and reserves 1 GiB. The file system takes less than 1 %.
+	return max(0, volume*89/100-1)
+}
+
+// volumeGiB returns the size of the largest EBS volume of a node.
+func (b *blueprint) volumeGiB() int64 {
+	const ofKarpenter, ofAutoMode = 20, 80 // These are the defaults.
+	if size, err := resource.ParseQuantity(b.class.Spec.EphemeralStorage.Size); err == nil {
+		return size.Value() >> 30
+	}
+	if b.isAutoMode() {
+		return ofAutoMode
+	}
+	volume := int64(ofKarpenter)
+	for _, m := range b.class.Spec.BlockDeviceMappings {
 		if size, err := resource.ParseQuantity(m.EBS.VolumeSize); err == nil {
 			volume = max(volume, size.Value()>>30)
 		}
 	}
-	if size, err := resource.ParseQuantity(c.Spec.EphemeralStorage.Size); err == nil {
-		volume = size.Value() >> 30
-	}
-	if listed, _ := catalog.Lookup(instanceType); c.Spec.InstanceStorePolicy == "RAID0" && listed.LocalNVMeGB > 0 {
-		volume = listed.LocalNVMeGB * 1e9 >> 30
-	}
-	// The kubelet keeps 10 % free and reserves 1 GiB. The file system takes less than 1 %.
-	return max(0, volume*89/100-1)
+	return volume
 }

@@ -66,7 +66,7 @@ func (p *nodePool) instanceLabels(m cloud.Market) map[string]string {
 	if m.CapacityType == cloud.Reserved {
 		labels[p.reservationLabel("type")], labels[p.reservationLabel("interruptible")] = ordinaryReservation, "false"
 	}
-	if p.Spec.Template.Spec.NodeClassRef.Group == autoModeGroup {
+	if p.isAutoMode() {
 		labels[autoModeGroup+"/compute-type"] = "auto"
 	}
 	prefix := p.Spec.Template.Spec.NodeClassRef.Group + "/instance-"

@@ -30,7 +30,9 @@ func (b *blueprint) newClaim(name, zone string, r cloud.LaunchRequest) *nodeClai
 
 	// The annotation keeps Karpenter from consolidating the node and from replacing it for drift. Expiry ignores it.
 	c.Annotations[v1alpha1.DoNotDisruptAnnotation] = "true"
-	c.Spec.ExpireAfter = "Never"
+	if !b.isAutoMode() { // Auto Mode limits the life of every node, and may reject a longer one.
+		c.Spec.ExpireAfter = "Never"
+	}
 
 	c.Spec.Resources.Requests = b.class.requests(r)
 	ofType := b.requirements().with(corev1.LabelInstanceTypeStable, r.Group.Pool.InstanceType)

@@ -2,8 +2,8 @@
 // capacity type that capmgr has chosen. Everything else about the node comes from a NodePool.
 //
 // The NodeClaims have the label of their NodePool, so Karpenter counts them against its limits and finds out when they have
-// drifted. But Karpenter does not replace or remove them: they never expire, they have the annotation do-not-disrupt, and the
-// NodePool does not own them.
+// drifted. But Karpenter does not replace or remove them: they expire only in EKS Auto Mode, they have the annotation
+// do-not-disrupt, and the NodePool does not own them.
 //
 // The provider keeps no state. The names of a launch's NodeClaims follow from its token, and the node group of a NodeClaim
 // follows from its requirements.
