@@ -135,6 +135,7 @@ func (d *Doctor) checks() []check {
 		{"GPUs of nodes", (*Doctor).checkGPUs},
 		{"taints of nodes", (*Doctor).checkTaints},
 		{"drains of nodes", (*Doctor).checkDrains},
+		{"disks of nodes", (*Doctor).checkDisks},
 	}...)
 	if len(d.groupsOf(v1alpha1.ProviderAWS)) > 0 {
 		checks = append(checks,

@@ -79,3 +79,20 @@ status: {containerStatuses: [{state: {waiting: {reason: CrashLoopBackOff}}}]}}`)
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestDisks(t *testing.T) {
+	for size, want := range map[string]Severity{"20Gi": Warning, "80Gi": ""} {
+		s := newSetup(t)
+		s.add(t, `{apiVersion: v1, kind: Node, metadata: {name: a, labels: {eks.amazonaws.com/nodegroup: system}},
+status: {capacity: {ephemeral-storage: `+size+`}}}`)
+		s.add(t, `{apiVersion: karpenter.sh/v1, kind: NodePool, metadata: {name: cpu},
+spec: {template: {spec: {nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: default}}}}}`)
+		s.add(t, `{apiVersion: karpenter.k8s.aws/v1, kind: EC2NodeClass, metadata: {name: default},
+spec: {blockDeviceMappings: [{ebs: {volumeSize: `+size+`}}]}}`)
+		for _, words := range []string{"has disks of", "has a volume of"} {
+			if got := s.severityOf(t, words); got != want {
+				t.Errorf("%s %s: got %q", words, size, got)
+			}
+		}
+	}
+}

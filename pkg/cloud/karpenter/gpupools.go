@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -20,6 +21,34 @@ type GPUPool struct{ nodePool }
 
 // ListGPUPools returns the GPU NodePools of a cluster, which need not have Karpenter.
 func ListGPUPools(ctx context.Context, c client.Reader) (pools []GPUPool, err error) {
+	all, err := listPools(ctx, c)
+	for _, p := range all {
+		if followsPods := p.Spec.Replicas == nil && p.DeletionTimestamp == nil; followsPods && p.offersGPUs() {
+			pools = append(pools, GPUPool{p})
+		}
+	}
+	return pools, err
+}
+
+// ImageVolumes returns the size in GiB of the volume for images, by the name of each EC2NodeClass whose nodes are likely to run Ray. These
+// are the nodes with GPUs or without taints. Classes that use local disks or that cannot be read are left out.
+func ImageVolumes(ctx context.Context, c client.Reader) (map[string]int64, error) {
+	pools, err := listPools(ctx, c)
+	sizes := map[string]int64{}
+	for _, p := range pools {
+		ref := p.Spec.Template.Spec.NodeClassRef
+		if mayRunRay := p.offersGPUs() || len(p.Spec.Template.Spec.Taints) == 0; !mayRunRay || ref.Kind != "EC2NodeClass" {
+			continue
+		}
+		class, err := get[nodeClass](ctx, c, schema.GroupVersionKind{Group: ref.Group, Version: "v1", Kind: ref.Kind}, ref.Name)
+		if err == nil && class.Spec.InstanceStorePolicy == "" {
+			sizes[ref.Name] = (&blueprint{nodePool: p, class: *class}).volumeGiB()
+		}
+	}
+	return sizes, err
+}
+
+func listPools(ctx context.Context, c client.Reader) (pools []nodePool, err error) {
 	list := &unstructured.UnstructuredList{}
 	list.SetGroupVersionKind(NodePoolKind.GroupVersion().WithKind("NodePoolList"))
 	if err := c.List(ctx, list); client.IgnoreNotFound(err) != nil && !meta.IsNoMatchError(err) {
@@ -30,9 +59,7 @@ func ListGPUPools(ctx context.Context, c client.Reader) (pools []GPUPool, err er
 		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, &p); err != nil {
 			return nil, fmt.Errorf("read NodePool %s: %w", u.GetName(), err)
 		}
-		if followsPods := p.Spec.Replicas == nil && p.DeletionTimestamp == nil; followsPods && p.offersGPUs() {
-			pools = append(pools, GPUPool{p})
-		}
+		pools = append(pools, p)
 	}
 	return pools, nil
 }

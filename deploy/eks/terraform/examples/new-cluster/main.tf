@@ -111,6 +111,7 @@ resource "aws_eks_node_group" "system" {
   node_role_arn   = aws_iam_role.this["node"].arn
   subnet_ids      = [for subnet in aws_subnet.this : subnet.id]
   instance_types  = ["m5.xlarge"]
+  disk_size       = 80 # Ray heads usually run the GPU image, which does not fit the default of 20 GiB.
 
   scaling_config {
     min_size     = 2
