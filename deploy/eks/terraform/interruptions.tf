@@ -6,6 +6,9 @@ locals {
     for name, resource in yamldecode(file("${path.module}/../interruption-queue.yaml")).Resources :
     name => jsonencode(resource.Properties.EventPattern) if resource.Type == "AWS::Events::Rule"
   }
+
+  # The name of a rule has at most 64 characters, which leaves 32 for the cluster.
+  short_cluster_name = length(var.cluster_name) <= 32 ? var.cluster_name : "${substr(var.cluster_name, 0, 23)}-${substr(sha256(var.cluster_name), 0, 8)}"
 }
 
 resource "aws_sqs_queue" "interruptions" {
@@ -30,7 +33,7 @@ resource "aws_sqs_queue_policy" "interruptions" {
 
 resource "aws_cloudwatch_event_rule" "interruptions" {
   for_each      = local.event_patterns
-  name          = "capmgr-${var.cluster_name}-${each.key}"
+  name          = "capmgr-${local.short_cluster_name}-${each.key}"
   event_pattern = each.value
 }
 

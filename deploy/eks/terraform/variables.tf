@@ -1,6 +1,11 @@
 variable "cluster_name" {
   description = "Name of the EKS cluster. Its authentication mode must include API, and it needs the add-on eks-pod-identity-agent."
   type        = string
+
+  validation {
+    condition     = length(var.cluster_name) <= 52
+    error_message = "The cluster_name may have at most 52 characters, because it is a part of the names of IAM roles."
+  }
 }
 
 variable "subnets" {
