@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -33,6 +34,9 @@ resumes the workloads that capmgr has suspended, and removes capmgr's taints, an
 share a GPU keep the annotations that name it, because their containers need them to restart. Then the command lists what
 is left, and how to remove it. It lists the optional steps separately, because they stop workloads or delete data. It
 runs none of these steps itself, and is safe to run more than once.
+
+First of all, it lifts the policy that denies the GPU pods of other schedulers. The pods of running jobs stay protected from
+autoscalers until they end. The command lists the other pods, which lose that protection, so try it with --dry-run.
 
 With --reschedule-pods, it also replaces the pods that are waiting for capmgr, so that kube-scheduler places them. It never
 touches a pod that has a node. The exit status is 1 if a pod is left waiting, for example because its Deployment names
@@ -110,6 +114,11 @@ func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1
 		terminal.SetProgress(searching)
 	}}
 	terminal.SetProgress(searching)
+	if err := r.LiftPolicy(ctx); apierrors.IsForbidden(err) { // Nothing else in this command needs that permission.
+		fmt.Fprintf(out, "Ask an administrator to %v\n", err)
+	} else if err != nil {
+		return err
+	}
 	undoErr := r.Run(ctx) // One damaged object must not leave the pods of all others waiting.
 	var left []string
 	if o.reschedule {
@@ -123,6 +132,10 @@ func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1
 		done = "Would release"
 	}
 	fmt.Fprintf(out, "%s %s.\n", done, plan.Count(objects, "object"))
+	if len(r.Unprotected) > 0 {
+		fmt.Fprintf(out, "\nRunning jobs stay protected until they end. These pods lose their protection, so an autoscaler may evict them:\n- %s\n",
+			strings.Join(r.Unprotected, "\n- "))
+	}
 	if len(left) > 0 {
 		fmt.Fprintf(out, "\nThese pods are left waiting for capmgr. Remove the causes, and run this command again:\n- %s\n", strings.Join(left, "\n- "))
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -262,8 +263,7 @@ func (c *cleanup) addQueueRoles(ctx context.Context, cluster client.Client) erro
 func (c *cleanup) addInstallation(ctx context.Context, cluster client.Client, namespace string) error {
 	switch err := cluster.Get(ctx, client.ObjectKey{Name: namespace}, &corev1.Namespace{}); {
 	case err == nil:
-		c.require("Uninstall the chart. This keeps the ledger and the queues",
-			"helm uninstall capmgr --namespace "+namespace)
+		c.require("Uninstall the chart. This keeps the ledger and the queues", uninstallCommands(ctx, cluster, namespace)...)
 		c.offer("Delete the namespace with the ledger, which is your whole cost history. The first command saves a copy",
 			"kubectl -n "+namespace+" get configmaps --selector app.kubernetes.io/component=capmgr-ledger -o yaml >ledger.yaml &&",
 			"kubectl delete namespace "+namespace)
@@ -281,4 +281,24 @@ func (c *cleanup) addInstallation(ctx context.Context, cluster client.Client, na
 		return fmt.Errorf("get %s: %w", queues, err)
 	}
 	return nil
+}
+
+// uninstallCommands returns the commands of the tool that has installed the chart. Argo CD leaves no release for Helm, and deletes the
+// objects of an Application only if it has a finalizer.
+func uninstallCommands(ctx context.Context, cluster client.Client, namespace string) []string {
+	deployment := &appsv1.Deployment{}
+	_ = cluster.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "capmgr"}, deployment) // Without it, Helm is the best guess.
+	application, _, _ := strings.Cut(deployment.Annotations["argocd.argoproj.io/tracking-id"], ":")
+	if application = cmp.Or(application, deployment.Labels["argocd.argoproj.io/instance"]); application == "" {
+		return []string{"helm uninstall capmgr --namespace " + namespace}
+	}
+	home, name, hasNamespace := strings.Cut(application, "_")
+	if !hasNamespace {
+		home, name = "argocd", application
+	}
+	const cascade = `{"metadata": {"finalizers": ["resources-finalizer.argocd.argoproj.io"]}}`
+	return []string{
+		overview.Command("kubectl", "-n", home, "patch", "applications.argoproj.io/"+name, "--type=merge", "--patch", cascade) + " &&",
+		overview.Command("kubectl", "-n", home, "delete", "applications.argoproj.io/"+name),
+	}
 }

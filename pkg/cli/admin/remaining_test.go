@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	apiextensionsv1 "k8s.io/apiextensions-apiserver/pkg/apis/apiextensions/v1"
@@ -79,5 +80,15 @@ func TestInstancesWithWorkloadsAreOptional(t *testing.T) {
 	if !strings.Contains(required, "for i in i-booting i-daemon i-finished;") ||
 		!strings.Contains(optional, "1 instance of node group g5 with running workloads") || !strings.Contains(optional, "for i in i-busy;") {
 		t.Errorf("got\n%s", out)
+	}
+}
+
+func TestUninstallUnderArgoCD(t *testing.T) {
+	c := clusterWith(t, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "system", Name: "capmgr", Annotations: map[string]string{"argocd.argoproj.io/tracking-id": "gpus:apps/Deployment:system/capmgr"},
+	}})
+	got := strings.Join(uninstallCommands(t.Context(), c, "system"), " ")
+	if !strings.Contains(got, "resources-finalizer") || !strings.HasSuffix(got, "kubectl -n argocd delete applications.argoproj.io/gpus") {
+		t.Errorf("got %s", got)
 	}
 }

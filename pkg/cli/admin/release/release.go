@@ -37,6 +37,9 @@ type Release struct {
 	Gangs []schema.GroupKind
 	// Report is called for each changed object with what was undone, or what would be undone in a dry run.
 	Report func(object string, undone []string)
+
+	// Unprotected is set by Run. It describes the running pods that an autoscaler may evict from now on.
+	Unprotected []string
 }
 
 // perPage is how many objects are listed with one request.
@@ -58,7 +61,7 @@ var released = []struct {
 	{rayv1.GroupVersion.WithKind("RayService"), undoSuspension, removeConditions, true},
 	{batchv1.SchemeGroupVersion.WithKind("Job"), removeAnnotations, nil, true},
 	{schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), nil, removeConditions, false},
-	{corev1.SchemeGroupVersion.WithKind("Pod"), removeAnnotations, nil, false},
+	{corev1.SchemeGroupVersion.WithKind("Pod"), nil, nil, false}, // Run adds the steps, which depend on other objects.
 	// Karpenter copies the annotations of a NodeClaim to its node, which may still be booting.
 	{karpenter.NodeClaimKind, undoNode, nil, false},
 	{corev1.SchemeGroupVersion.WithKind("Node"), undoNode, nil, false},
@@ -66,12 +69,16 @@ var released = []struct {
 
 // Run releases all objects. It continues after an error, and can be repeated.
 func (r *Release) Run(ctx context.Context) error {
+	protected, err := r.readProtection(ctx)
+	if err != nil {
+		return err
+	}
 	reserved, err := r.reservedGroups(ctx)
 	errs := []error{err}
 	for _, k := range released {
 		var undo []undoStep
 		if k.kind.Kind == "Pod" {
-			undo = append(undo, undoStep{removeGPUGroupLabel(reserved), r.patch})
+			undo = append(undo, undoStep{removeGPUGroupLabel(reserved), r.patch}, undoStep{protected.undoPod, r.patch})
 		}
 		if k.object != nil {
 			undo = append(undo, undoStep{k.object, r.patch})
@@ -82,8 +89,12 @@ func (r *Release) Run(ctx context.Context) error {
 		if k.ownership {
 			undo = append(undo, undoStep{removeFieldOwnership, r.patch})
 		}
-		errs = append(errs, r.releaseKind(ctx, k.kind, undo))
+		err := r.releaseKind(ctx, k.kind, undo)
+		if errs = append(errs, err); err != nil && k.kind.Kind == "Pod" { // A job may still rely on the protection of its node.
+			break
+		}
 	}
+	r.Unprotected = slices.Sorted(maps.Keys(protected.lost))
 	for _, kind := range r.Gangs {
 		mapping, err := r.Client.RESTMapper().RESTMapping(kind)
 		if err == nil {
