@@ -1,7 +1,12 @@
 # Syncs the teams and their workloads. Apply it when the Application capmgr is healthy.
 apiVersion: argoproj.io/v1alpha1
 kind: Application
-metadata: {name: teams, namespace: argocd}
+metadata:
+  name: teams
+  namespace: argocd
+  annotations:
+    # This keeps the Application in sync while capmgr has resized a RayCluster.
+    argocd.argoproj.io/compare-options: ServerSideDiff=true,IncludeMutationWebhook=true
 spec:
   project: default
   source:
