@@ -24,7 +24,7 @@ func mistakesIn(ctx context.Context, c cluster, namespace string, target Target,
 		o := &unstructured.Unstructured{}
 		o.SetGroupVersionKind(kind)
 		if c.Get(ctx, client.ObjectKey{Namespace: namespace, Name: name}, o) == nil {
-			warnings = slices.Concat(warnings, lint.Workload(o, classes), ray.Risks(o), lint.MisspelledSchedulers(o, schedulers))
+			warnings = slices.Concat(warnings, lint.Workload(o, classes), ray.Risks(o), ray.Mistakes(o), lint.MisspelledSchedulers(o, schedulers))
 		}
 	}
 	if kind, err := groupKindOfTarget(c, target.Kind); err == nil {

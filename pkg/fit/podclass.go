@@ -9,13 +9,14 @@ import (
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/component-helpers/resource"
 
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // PodClass returns a hash that is equal for pods of a namespace that no Filter plugin can tell apart. It covers
-// requests, node selector, required node affinity, tolerations, resource claims, shared GPUs and the features that the
-// node must declare. Labels are not part of it, because only the anti-affinity of other pods reads them, which Checker
+// requests, node selector, required node affinity, tolerations, resource claims, shared GPUs, the GPU model and the features that the
+// node must declare. Other labels are not part of it, because only the anti-affinity of other pods reads them, which Checker
 // looks at separately. Preferred affinity and spread with ScheduleAnyway exclude no node.
 //
 // Pods of different namespaces have different classes, because what is learned from pods, such as that kubelets reject
@@ -46,6 +47,9 @@ func PodClass(pod *corev1.Pod, claims ...*resourcev1.ResourceClaim) (class strin
 	}
 	if shared, err := sharing.RequestOf(pod); err == nil && shared.GPUs > 0 {
 		d.set("shared GPUs", []string{shared.String()})
+	}
+	if model := pod.Labels[models.Label]; model != "" {
+		d.set("GPU model", []string{quoted(model)})
 	}
 	if features := requiredFeatures(pod); len(features) > 0 {
 		d.set("features", features)

@@ -80,7 +80,7 @@ func (s *ClusterSnapshot) warningsAbout(config *v1alpha1.Config, objects []runti
 	classes := lint.PriorityClassesIn(s.Objects)
 	for _, o := range objects {
 		if named, is := o.(store.Object); is {
-			mistakes := slices.Concat(lint.Workload(o, classes), ray.Risks(o), lint.MisspelledSchedulers(o, config.SchedulerNames),
+			mistakes := slices.Concat(lint.Workload(o, classes), ray.Risks(o), ray.Mistakes(o), lint.MisspelledSchedulers(o, config.SchedulerNames),
 				namespaceWarnings(config, named))
 			for _, warning := range mistakes {
 				name := cmp.Or(named.GetName(), named.GetGenerateName())

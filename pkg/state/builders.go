@@ -10,7 +10,7 @@ import (
 
 func (c *Cache) newPodConverter(s *snapshot.Snapshot) *podConverter {
 	return &podConverter{
-		tracker: c.tracker, snapshot: s, pods: c.podCache, owners: c.ownerCache, assumed: c.assumptions,
+		tracker: c.tracker, snapshot: s, pods: c.podCache, owners: c.ownerCache, ray: c.rayCache, assumed: c.assumptions,
 		devices: c.deviceCache, gpus: c.gpuCache, configMaps: c.configMapCache, memory: c.memory,
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/gpu/dra"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state/memory"
@@ -23,6 +24,7 @@ type podConverter struct {
 	snapshot   *snapshot.Snapshot
 	pods       *podCache
 	owners     *ownerCache
+	ray        *rayCache
 	assumed    *assumptions
 	devices    *deviceCache
 	gpus       *gpuCache
@@ -72,6 +74,9 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 		out.GracePeriod = time.Duration(ptr.Deref(p.object.DeletionGracePeriodSeconds, 0)) * time.Second
 		out.Overdue = b.overdue(out)
 	}
+	if p.ownerKind == "RayCluster" {
+		b.setGPUModel(out, p)
+	}
 	b.devices.setClaims(b.snapshot, out)
 	b.gpus.setSharedGPUs(out, p.sharedGPUs)
 	if node != "" {
@@ -83,6 +88,15 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 		b.configMaps.check(out)
 	}
 	return out
+}
+
+// setGPUModel lets a Ray pod ask for the GPU model that its worker group names.
+func (b *podConverter) setGPUModel(out *snapshot.Pod, p *pod) {
+	out.Object = ray.WithGPUModel(p.object, ray.GPUModelOfPod(b.ray.clusters[p.owner], p.object))
+	hadModel := p.published != nil && p.published.Object.Labels[models.Label] != "" // The cached class may still include it.
+	if out.Object != p.object || hadModel {
+		out.Class, _ = fit.PodClass(out.Object)
+	}
 }
 
 func (b *podConverter) plannedPod(object *corev1.Pod, group string) *snapshot.Pod {

@@ -60,7 +60,7 @@ func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Tar
 	for _, object := range s.Objects {
 		o, is := object.(store.Object)
 		if is && o.GetName() == t.Name && o.GetNamespace() == namespace && strings.EqualFold(store.Kind(o), kind) {
-			return slices.Concat(lint.Workload(o, lint.PriorityClassesIn(s.Objects)), ray.Risks(o),
+			return slices.Concat(lint.Workload(o, lint.PriorityClassesIn(s.Objects)), ray.Risks(o), ray.Mistakes(o),
 				lint.MisspelledSchedulers(o, s.Config.SchedulerNames))
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/webhook/admission"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -53,18 +54,18 @@ type SchedulerSetter struct {
 // Pods handles the creation of pods that a RayCluster controls.
 func (s *SchedulerSetter) Pods() admission.Handler {
 	return handler(func(ctx context.Context, namespace string, p *corev1.Pod) ([]jsonpatch.Operation, error) {
-		queue, err := s.queueOf(ctx, namespace, p, &p.Spec, "RayCluster")
+		queue, cluster, err := s.queueOf(ctx, namespace, p, &p.Spec, "RayCluster")
 		if queue == "" || err != nil {
 			return nil, err
 		}
-		return s.patch("", &p.ObjectMeta, &p.Spec, queue), nil
+		return append(s.patch("", &p.ObjectMeta, &p.Spec, queue), keepOffOtherGPUs(p, cluster)...), nil
 	})
 }
 
 // Jobs handles the creation of the submitter Jobs that a RayJob controls.
 func (s *SchedulerSetter) Jobs() admission.Handler {
 	return handler(func(ctx context.Context, namespace string, j *batchv1.Job) ([]jsonpatch.Operation, error) {
-		queue, err := s.queueOf(ctx, namespace, j, &j.Spec.Template.Spec, "RayJob")
+		queue, _, err := s.queueOf(ctx, namespace, j, &j.Spec.Template.Spec, "RayJob")
 		if queue == "" || err != nil {
 			return nil, err
 		}
@@ -72,21 +73,21 @@ func (s *SchedulerSetter) Jobs() admission.Handler {
 	})
 }
 
-// queueOf returns the queue of the object that controls o, or "" if the pods of o are not scheduled by capmgr.
+// queueOf returns the object that controls o, and its queue. The queue is "" if the pods of o are not scheduled by capmgr.
 func (s *SchedulerSetter) queueOf(
 	ctx context.Context, namespace string, o metav1.Object, spec *corev1.PodSpec, kind string,
-) (string, error) {
+) (queue string, owner *unstructured.Unstructured, err error) {
 	isDefault := spec.SchedulerName == "" || spec.SchedulerName == corev1.DefaultSchedulerName
 	isOurs := spec.SchedulerName == s.SchedulerName || isDefault && s.Ray.Schedules(namespace)
 	if !isOurs {
-		return "", nil
+		return "", nil, nil
 	}
-	owner, err := s.GetOwner.controllerOf(ctx, namespace, o, kind)
+	owner, err = s.GetOwner.controllerOf(ctx, namespace, o, kind)
 	if owner == nil {
-		return "", err
+		return "", nil, err
 	}
 	settings, err := s.GetOwner.settingsOf(ctx, namespace, owner)
-	return s.QueueFor.or(namespace, settings.Queue, s.DefaultQueue), err
+	return s.QueueFor.or(namespace, settings.Queue, s.DefaultQueue), owner, err
 }
 
 // patch returns the patch for the pod or template at a JSON pointer.

@@ -55,7 +55,7 @@ func WorkerTemplate(rc *rayv1.RayCluster, i int) *corev1.Pod {
 	p.Spec.InitContainers = append(p.Spec.InitContainers, waitForHead)
 	addCollector(rc, p)
 	snapshot.SetDefaultRequests(&p.Spec)
-	return p
+	return WithGPUModel(p, GPUModelOf(g))
 }
 
 // addCollector adds the container that collects what the history server shows.
