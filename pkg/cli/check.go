@@ -21,17 +21,25 @@ func NewCheckCommand() *cobra.Command {
 		Long: `Validates a configuration file in the same way as the manager, and prints every invalid field. It also warns about
 settings that are valid but rarely intended. It needs no cluster.
 
-FILE may also have values of the chart. The configuration that results from config and configOverrides is then validated. If FILE has
-RayJobs, check warns about anything that could fail them in a queue.
+FILE may also have values of the chart. The configuration that results from config and configOverrides is then validated.
+
+FILE may also have Kubernetes manifests of any kind. check then warns about mistakes in the workloads and Queues, and says which
+objects it has checked.
 
 The exit status is 0 if the file is valid, even with warnings, and 255 if it is not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			warn := func(warning string) { Warn(cmd, args[0]+": "+warning) }
-			if jobs := rayJobsIn(args[0]); len(jobs) > 0 {
-				return checkRayJobs(cmd, args[0], jobs)
+			data, err := config.ReadFile(args[0])
+			if err != nil {
+				return err
 			}
-			loaded, err := config.ReadFileOrValues(args[0], warn)
+			if objects, err := manifestsIn(data); err != nil {
+				return fmt.Errorf("%s: %w", args[0], err)
+			} else if len(objects) > 0 {
+				return checkManifests(cmd, args[0], objects)
+			}
+			loaded, err := config.ParseFileOrValues(args[0], data, warn)
 			if err != nil {
 				return err
 			}

@@ -21,7 +21,7 @@ func TestCheck(t *testing.T) {
 		invalid:        "nodeGroups[0].maxNodes: ",
 		"missing.yaml": "read configuration: open missing.yaml",
 
-		"../../docs/simulate/teams.yaml":  "teams.yaml is a Kubernetes manifest of kind Queue, not a capmgr configuration. To validate",
+		"../../docs/simulate/teams.yaml":  "checked 2 Queues",
 		"../../docs/simulate/rayjob.yaml": "checked 1 RayJob",
 	} {
 		cmd, out := NewRoot(nil), &strings.Builder{}

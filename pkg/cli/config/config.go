@@ -22,14 +22,15 @@ func Load(path string) (*v1alpha1.Config, error) {
 
 // Read reads the configuration file at path, sets defaults and validates it.
 func Read(path string, warn func(string)) (*v1alpha1.Config, error) {
-	data, err := readFile(path)
+	data, err := ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
 	return parse(path, data, warn)
 }
 
-func readFile(path string) ([]byte, error) {
+// ReadFile returns the text of a configuration file.
+func ReadFile(path string) ([]byte, error) {
 	if path == MountedPath {
 		path = PathInPod("/")
 	}

@@ -15,10 +15,15 @@ import (
 // ReadFileOrValues is like Read, but also accepts a file with values of the chart. It then returns the configuration that the chart
 // would install.
 func ReadFileOrValues(path string, warn func(string)) (*v1alpha1.Config, error) {
-	data, err := readFile(path)
+	data, err := ReadFile(path)
 	if err != nil {
 		return nil, err
 	}
+	return ParseFileOrValues(path, data, warn)
+}
+
+// ParseFileOrValues is like ReadFileOrValues, for a file that has been read.
+func ParseFileOrValues(path string, data []byte, warn func(string)) (_ *v1alpha1.Config, err error) {
 	var file, defaults map[string]any
 	if err := yaml.Unmarshal(deploy.Values, &defaults); err != nil {
 		return nil, fmt.Errorf("read the default values of the chart: %w", err)

@@ -1,13 +1,11 @@
 package doctor
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/spelling"
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
 
@@ -25,12 +23,8 @@ func MistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 			add(Error, "its parent "+parent+" does not exist: its workloads stay pending"+spelling.Suggestion(q.Spec.ParentQueue, names),
 				"Create the Queue "+parent+", or correct spec.parentQueue")
 		}
-		for _, a := range queueAnnotations {
-			if text, set := q.Annotations[a.key]; set {
-				if err := a.check(text); err != nil {
-					add(Error, fmt.Sprintf("%s, because its annotation %s is invalid: %v", a.effect, a.key, err), "kubectl edit queue "+name)
-				}
-			}
+		for _, mistake := range lint.InvalidAnnotations(q) {
+			add(Error, mistake, "kubectl edit queue "+name)
 		}
 		for _, warning := range lint.QueueKeys(q) {
 			add(Warning, warning, "kubectl edit queue "+name)
@@ -45,21 +39,4 @@ func MistakesInQueues(queues map[string]*queuev2.Queue) (findings []Finding) {
 		}
 	}
 	return findings
-}
-
-// queueAnnotations lists the Queue annotations that can be invalid, with the effect of an invalid value.
-var queueAnnotations = []struct {
-	key, effect string
-	check       func(string) error
-}{
-	{v1alpha1.ScalingAnnotation, "no nodes are bought for it", errorOf(v1alpha1.ParseScalingAnnotation)},
-	{v1alpha1.MaxMonthlyCostAnnotation, "no nodes are bought for it", errorOf(v1alpha1.ParseDollars)},
-	{v1alpha1.IdlePolicyAnnotation, "its idle GPUs are only reported", errorOf(v1alpha1.ParseIdlePolicyAnnotation)},
-}
-
-func errorOf[T any](parse func(string) (T, error)) func(string) error {
-	return func(text string) error {
-		_, err := parse(text)
-		return err
-	}
 }

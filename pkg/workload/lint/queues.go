@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // QueueKeys returns warnings about the labels and annotations of a Queue that capmgr ignores.
@@ -114,4 +115,33 @@ func ByName(list *queuev2.QueueList) map[string]*queuev2.Queue {
 		queues[list.Items[k].Name] = &list.Items[k]
 	}
 	return queues
+}
+
+// InvalidAnnotations describes the annotations of a Queue whose values cannot be read.
+func InvalidAnnotations(q *queuev2.Queue) (mistakes []string) {
+	for _, a := range queueAnnotations {
+		if text, set := q.Annotations[a.key]; set {
+			if err := a.check(text); err != nil {
+				mistakes = append(mistakes, fmt.Sprintf("%s, because its annotation %s is invalid: %v", a.effect, a.key, err))
+			}
+		}
+	}
+	return mistakes
+}
+
+// queueAnnotations lists the Queue annotations that can be invalid, with the effect of an invalid value.
+var queueAnnotations = []struct {
+	key, effect string
+	check       func(string) error
+}{
+	{v1alpha1.ScalingAnnotation, "no nodes are bought for it", checkWith(v1alpha1.ParseScalingAnnotation)},
+	{v1alpha1.MaxMonthlyCostAnnotation, "no nodes are bought for it", checkWith(v1alpha1.ParseDollars)},
+	{v1alpha1.IdlePolicyAnnotation, "its idle GPUs are only reported", checkWith(v1alpha1.ParseIdlePolicyAnnotation)},
+}
+
+func checkWith[T any](parse func(string) (T, error)) func(string) error {
+	return func(text string) error {
+		_, err := parse(text)
+		return err
+	}
 }

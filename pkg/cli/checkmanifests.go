@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/workload/lint"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+// manifestsIn returns the Kubernetes objects in a file. It returns nil if the file may be meant as a configuration, whose parser then
+// reports the errors. The manager reads a configuration only from a file of its own.
+func manifestsIn(data []byte) ([]*unstructured.Unstructured, error) {
+	objects, err := manifest.DecodeObjects(bytes.NewReader(data))
+	if err != nil {
+		first, _, _ := bytes.Cut(data, []byte("\n---"))
+		if objects, _ = manifest.DecodeObjects(bytes.NewReader(first)); len(objects) == 0 || isConfiguration(objects[0]) {
+			return nil, nil
+		}
+		return nil, err
+	}
+	if slices.ContainsFunc(objects, isConfiguration) || (len(objects) == 1 && !canCheck(objects[0])) {
+		return nil, nil
+	}
+	return objects, nil
+}
+
+func isConfiguration(u *unstructured.Unstructured) bool {
+	return strings.HasSuffix(u.GroupVersionKind().Group, "capmgr.io") && strings.HasSuffix(u.GetKind(), "Configuration")
+}
+
+func isQueue(u *unstructured.Unstructured) bool { return groupKindOf(u) == "Queue.scheduling.run.ai" }
+
+func canCheck(u *unstructured.Unstructured) bool {
+	u = u.DeepCopy()
+	convertToWorkload(u)
+	return isQueue(u) || manifest.CanSimulate(u) || manifest.HasNoGoType(u)
+}
+
+// checkManifests checks the workloads and Queues among some objects, and says which ones those were.
+func checkManifests(cmd *cobra.Command, path string, objects []*unstructured.Unstructured) error {
+	var kinds, others []string
+	var errs []error
+	names := map[string][]string{}
+	for _, o := range objects {
+		name, kind := manifest.NameOf(o), o.GetKind()
+		if !canCheck(o) {
+			others = append(others, name)
+			continue
+		}
+		if names[kind] = append(names[kind], cmp.Or(o.GetName(), o.GetGenerateName())); len(names[kind]) == 1 {
+			kinds = append(kinds, kind)
+		}
+		warnings, err := checkObject(o)
+		for _, warning := range warnings {
+			Warn(cmd, name+": "+warning)
+		}
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %s: %w", path, name, err))
+		}
+	}
+	for _, kind := range kinds {
+		fmt.Fprintf(cmd.OutOrStdout(), "%s: checked %s\n", path, printable(plan.Count(len(names[kind]), kind)+": "+strings.Join(names[kind], ", ")))
+	}
+	if len(others) > 0 {
+		fmt.Fprintf(cmd.OutOrStdout(), "%s: did not check %s\n", path, printable(strings.Join(others, ", ")))
+	}
+	return errors.Join(errs...)
+}
+
+func checkObject(u *unstructured.Unstructured) (warnings []string, err error) {
+	if isQueue(u) {
+		q := &queuev2.Queue{}
+		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, q); err != nil {
+			return nil, err
+		}
+		return append(lint.InvalidAnnotations(q), lint.QueueKeys(q)...), nil
+	}
+	convertToWorkload(u)
+	o, err := ray.Decode(u)
+	if err != nil {
+		return nil, err
+	}
+	return slices.Concat(lint.Workload(o, nil), ray.Risks(o), ray.Mistakes(o)), nil
+}

@@ -1,0 +1,41 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestCheckManifests(t *testing.T) {
+	const (
+		namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: chat}}\n---\n"
+		service   = `{apiVersion: ray.io/v1, kind: RayService, metadata: {name: chat, annotations: {ray.io/initializing-timeout: 10m}},
+spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/accelerator-type: a10g}}]}}}`
+	)
+	for _, c := range []struct {
+		file, want string
+		fails      bool
+	}{
+		{"{apiVersion: ray.io/v1, kind: RayJob, spec: {clusterSelector: {ray.io/cluster: shared}}}", "use rayClusterSpec", false},
+		{namespace + service, "checked 1 RayService: chat", false},
+		{namespace + namespace, "did not check namespace/chat", false},
+		{service, `does not know the model "a10g"`, false},
+		{service, "fails this RayService for good", false},
+		{namespace + "no: kind", "document 2", true},
+		{namespace + "{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration}", "only one YAML document", true},
+	} {
+		path := filepath.Join(t.TempDir(), "file.yaml")
+		if err := os.WriteFile(path, []byte(c.file), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		var out strings.Builder
+		cmd := NewCheckCommand()
+		cmd.SetArgs([]string{path})
+		cmd.SetOut(&out)
+		cmd.SetErr(&out)
+		if err := cmd.Execute(); (err != nil) != c.fails || !strings.Contains(out.String(), c.want) {
+			t.Errorf("got the error %v and the output %q, want %q", err, &out, c.want)
+		}
+	}
+}
