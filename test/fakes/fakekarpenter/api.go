@@ -56,6 +56,7 @@ spec: {template: {spec: {nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeC
 apiVersion: karpenter.k8s.aws/v1
 kind: EC2NodeClass
 metadata: {name: default}
+spec: {blockDeviceMappings: [{ebs: {volumeSize: 80Gi}}]}
 status: {subnets: [{zone: %s}]}
 `, name, strings.Join(zones, "}, {zone: "))
 }

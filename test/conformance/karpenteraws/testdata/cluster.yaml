@@ -4,6 +4,7 @@ kind: EC2NodeClass
 metadata: {name: default}
 spec:
   instanceProfile: nodes
+  blockDeviceMappings: [{deviceName: /dev/xvda, ebs: {volumeSize: 80Gi, volumeType: gp3}}]
   amiSelectorTerms: [{alias: al2023@latest}]
   subnetSelectorTerms: [{tags: {karpenter.sh/discovery: test}}]
   securityGroupSelectorTerms: [{tags: {karpenter.sh/discovery: test}}]
