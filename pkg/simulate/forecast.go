@@ -140,6 +140,9 @@ func (f *Forecast) applied(p *plan.Plan) {
 		if start == nil || start.started {
 			continue
 		}
+		if s.Provisional && start.Status != nil && hasCapacity(start.Status) { // A resumed RayJob briefly waits for its pods.
+			continue
+		}
 		if hasCapacity(s) && (start.Status == nil || !hasCapacity(start.Status)) {
 			start.after = f.justEnded()
 		}

@@ -199,3 +199,7 @@ It would run at once.
 		})
 	}
 }
+
+func TestPlanSaysAfterWhatARayJobStarts(t *testing.T) {
+	prints(t, "plan -o json -f ../../../docs/simulate/rayjob.yaml --snapshot ../../../docs/simulate/cluster.json", `"after": "its nodes are usable"`)
+}
