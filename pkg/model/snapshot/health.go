@@ -35,6 +35,9 @@ type GangHealth struct {
 	LosesScheduler bool
 }
 
+// GetsNewPods reports whether a new pod of the gang would be created and reach capmgr, as far as that is known.
+func (g *Gang) GetsNewPods() bool { return !g.LosesScheduler && g.Ray.CreationError == "" }
+
 // Delay describes the pod that a gang has had to do without for longest.
 type Delay struct {
 	// Pod is empty if the pod has not been created.

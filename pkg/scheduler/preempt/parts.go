@@ -32,7 +32,8 @@ func WholeOf(g *gang.Info) *Victim { return newVictim(g, g.Running, true) }
 // MayMove reports whether a victim comes back after a move, and its owner has not ruled one out. A service expects its replicas to be
 // replaced, because every autoscaler and every upgrade does that.
 func (c Cluster) MayMove(v *Victim) bool {
-	return (v.Gang.StaysUp || (!v.Gang.NonPreemptible && !staysInPlace(v))) && !v.Gang.FailsIfStopped() && c.comesBack(v)
+	isAllowed := v.Gang.StaysUp || (!v.Gang.NonPreemptible && !staysInPlace(v))
+	return isAllowed && !v.Gang.FailsIfStopped() && v.Gang.GetsNewPods() && c.comesBack(v)
 }
 
 // IsBlocked reports whether PodDisruptionBudgets forbid the eviction of a victim.

@@ -26,7 +26,7 @@ func (s *search) mayRelocate(v *Victim) bool {
 	if isPeer := own == s.own && v.Gang.Priority == s.Gang.Priority; isPeer && startsOver(v) {
 		return false
 	}
-	canMove := !staysInPlace(v) && len(v.Pods) <= maxRelocated && s.comesBack(v)
+	canMove := !staysInPlace(v) && len(v.Pods) <= maxRelocated && v.Gang.GetsNewPods() && s.comesBack(v)
 	if !canMove || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
