@@ -94,7 +94,7 @@ func knowsMinimum(g *gang.Info) bool {
 
 // notAdmitted returns the reason why none of a gang's pods may run, or nil if they may run.
 func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
-	q, stopped := s.queues.ByName[g.Queue], g.Suspended && len(g.Running) == 0 && !g.AwaitsResume
+	stopped := g.Suspended && len(g.Running) == 0 && !g.AwaitsResume
 	switch {
 	case g.End != nil:
 		return &facts.Result{Reason: plan.Finished, Cause: facts.HasFinished, Gang: g}
@@ -106,25 +106,10 @@ func (s *Scheduler) notAdmitted(g *gang.Info) *facts.Result {
 		return &facts.Result{Reason: plan.Suspended, Cause: facts.SuspendedWhenIdle, Gang: g}
 	case stopped, g.Ray.SuspensionUndoneBy != "":
 		return &facts.Result{Reason: plan.Suspended, Cause: facts.OwnerSuspended, Gang: g}
-	case g.Invalid != "":
-		return &facts.Result{Reason: plan.Misconfigured, Cause: facts.InvalidSpec, Gang: g}
-	case g.Queue == "":
-		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.NoQueue, Gang: g, Claimants: s.snapshot.ClaimantsOf(g.Namespace)}
-	case g.Place.DespiteQueue:
+	case g.Place.DespiteQueue && g.Invalid == "":
 		return nil
-	case q == nil:
-		return &facts.Result{Reason: plan.QueueNotFound, Cause: facts.MissingQueue, Gang: g}
-	case q.Misconfigured() != nil:
-		return &facts.Result{Reason: plan.Misconfigured, Cause: facts.InvalidQueue, Gang: g, Queue: q.Misconfigured()}
-	case len(q.Children) > 0:
-		return &facts.Result{Reason: plan.NotLeafQueue, Cause: facts.ParentQueue, Gang: g, Queue: q}
 	}
-	for ; q != nil; q = q.Parent {
-		if q.Namespaces != nil && !slices.Contains(q.Namespaces, g.Namespace) {
-			return &facts.Result{Reason: plan.NotPermitted, Cause: facts.OtherNamespace, Gang: g, Queue: q}
-		}
-	}
-	return nil
+	return facts.Refusal(s.snapshot, s.queues, g)
 }
 
 // isPermitted reports whether an item could start if it had capacity.
