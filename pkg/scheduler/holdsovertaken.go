@@ -165,8 +165,11 @@ func (d *decision) startOf(g *gang.Info) time.Time {
 	return start
 }
 
-// holdsFrom returns the time from which room may be held for a gang.
+// holdsFrom returns the time from which room may be held for a gang. One that has lost pods has had its turn already.
 func (hs *holds) holdsFrom(g *gang.Info) time.Time {
+	if g.Place.IsFirst {
+		return g.WaitingSince()
+	}
 	q := hs.queues.Of(g.Queue)
 	from := g.WaitingSince().Add(cmp.Or(q.ReserveAfter, holdAfter))
 	if turn := q.TurnOf(g); turn.After(from) {

@@ -237,7 +237,7 @@ func reservedLimitTexts(r *facts.Result) resultTexts {
 			nextAction: message.Plain("it gets that room if no replacement is created"),
 		}
 	}
-	if r.Awaited.Place.IsFirst {
+	if r.Awaited.Place.IsHeld {
 		return resultTexts{
 			message:    message.Format("the room that it needs is reserved for %s, which has lost pods", r.Awaited.Ref().Mention()),
 			nextAction: message.Plain("it gets that room if those pods cannot be replaced within 30 minutes"),
