@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // A workload that has lost pods of its minimum keeps its place. Its gangs go first as soon as they can be scheduled, and a hold bridges
@@ -20,7 +21,7 @@ type keptPlace struct {
 	gangs []*gang.Info
 	// awaited is the first of them that lacks its minimum, or nil.
 	awaited *gang.Info
-	// held has the lost pods for which room is held, and until is when that ends.
+	// held has the lost pods for which room is held, and until is when that first ends for any of them.
 	held  snapshot.Loss
 	until time.Time
 }
@@ -55,25 +56,27 @@ func mayReplacePods(g *gang.Info) bool {
 // keepPlace gives each gang of a workload as much of the loss as its minimum needs now. A lowered minimum therefore frees the rest at once.
 func (s *Scheduler) keepPlace(workload string, gangs []*gang.Info) *keptPlace {
 	loss, now := s.snapshot.Losses[workload], s.snapshot.Now
-	p := &keptPlace{workload: workload, gangs: gangs, held: loss, until: loss.HeldUntil()}
+	p := &keptPlace{workload: workload, gangs: gangs, held: loss}
 	p.held.Pods = nil
-	rest := loss.Only(func(lost snapshot.LostPod) bool { return lost.KeepsPlace })
+	rest := loss.Kept()
 	for k, g := range gangs {
 		var own snapshot.Loss
 		if own, rest = rest.Split(g.Lacking()); len(own.Pods) == 0 || g.Queue != loss.Admission.Queue {
 			continue
 		}
-		isHeld := now.Before(p.until) && g.PreemptedFor == ""
+		slices.SortStableFunc(own.Pods, func(a, b snapshot.LostPod) int { return a.LostAt.Compare(b.LostAt) })
+		isHeld := now.Before(own.HeldUntil()) && g.PreemptedFor == ""
 		marked, needed := *g.Gang, gang.Sum(g.Lacking())
 		hasGrown := len(g.Running) == 0 && needed.Dominant().Of(needed) > needed.Dominant().Of(own.Request())
 		marked.Place.IsFirst, marked.Place.IsHeld = true, isHeld && !hasGrown
 		s.replaceGang(&marked)
 		if gangs[k] = s.gangs[g.ID]; isHeld {
 			p.awaited, p.held.Pods = cmp.Or(p.awaited, gangs[k]), append(p.held.Pods, own.Pods...)
+			p.until = times.Earliest(p.until, own.HeldUntil())
 		}
 	}
 	if expectsNewGangs := len(gangs) == 0 || gangs[0].Kind == "Pod"; expectsNewGangs && now.Before(loss.ExpectedUntil) && len(rest.Pods) > 0 {
-		p.held.Pods, p.until = append(p.held.Pods, rest.Pods...), loss.ExpectedUntil
+		p.held.Pods, p.until = append(p.held.Pods, rest.Pods...), times.Earliest(p.until, loss.ExpectedUntil)
 	}
 	return p
 }

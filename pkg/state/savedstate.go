@@ -78,5 +78,8 @@ func (c *Cache) withCurrentObjects(saved memory.Memory, now time.Time) memory.Me
 	saved.Purchases = c.purchaseCache.recentPurchases(now, c.purchaseCache.readRequests(now))
 	saved.Prices = c.cloudCache.savedPrices()
 	saved.PriorityClasses = c.priorityCache.savedClasses()
+	if s := c.lastSnapshot.current; s != nil {
+		saved.Working = memory.WorkingIn(s)
+	}
 	return saved
 }

@@ -79,6 +79,8 @@ func TestPlaceIsKeptWhateverTheCause(t *testing.T) {
 		"hanging node":     "lose g5-01; pass 20m",
 		"drained node":     "cordon g5-01; delete POD",
 		"interrupted node": "interrupt g5-01",
+		"unseen loss":      "node-gone g5-01; restart",
+		"crash":            "interrupt g5-01; pass 2m crash",
 		"deleted pod":      "delete POD",
 		"slow pod":         "hang POD 4m",
 		"short shortage":   "refuse g5 insufficient capacity; node-gone g5-01; pass 4m; restart; accept g5",

@@ -45,7 +45,8 @@ type LostPod struct {
 	// Share is the part of the node that the pod paid for, and Hourly is what that counted against a limit on cost.
 	Share  int64   `json:"share,omitempty"`
 	Hourly Dollars `json:"hourly,omitempty"`
-	// GoneAt is when the pod finished terminating, or is expected to.
+	// LostAt is when the pod stopped, and GoneAt is when it finished terminating, or is expected to.
+	LostAt time.Time `json:"lostAt,omitzero"`
 	GoneAt time.Time `json:"goneAt"`
 	// WithNode is true if its node had failed or was being drained.
 	WithNode bool `json:"withNode,omitempty"`
@@ -63,8 +64,15 @@ func (l Loss) GoneAt() (at time.Time) {
 	return at
 }
 
-// HeldUntil returns when other work may use the place of the pods.
-func (l Loss) HeldUntil() time.Time { return l.GoneAt().Add(PlaceTimeout) }
+// HeldUntil returns when other work may use the place of the pods. A pod that is lost during the wait for earlier ones does not prolong it.
+func (l Loss) HeldUntil() (until time.Time) {
+	for k := range l.Pods {
+		if p := &l.Pods[k]; k == 0 || !p.LostAt.After(until) {
+			until = later(until, p.GoneAt)
+		}
+	}
+	return until.Add(PlaceTimeout)
+}
 
 // Request returns what the pods requested together.
 func (l Loss) Request() (sum Resources) {
@@ -82,6 +90,9 @@ func (l Loss) Only(selects func(LostPod) bool) Loss {
 
 // Untaken returns the loss of the pods whose room has not gone to other work.
 func (l Loss) Untaken() Loss { return l.Only(func(p LostPod) bool { return !p.IsTaken }) }
+
+// Kept returns the loss of the pods that keep their place.
+func (l Loss) Kept() Loss { return l.Only(func(p LostPod) bool { return p.KeepsPlace }) }
 
 // WithNodes counts the pods that were lost with their nodes.
 func (l Loss) WithNodes() int { return len(l.Only(func(p LostPod) bool { return p.WithNode }).Pods) }

@@ -88,8 +88,6 @@ func (v vacancySum) meanPod(g *snapshot.NodeGroup) snapshot.LostPod {
 	if g != nil && g.Price > 0 {
 		p.Share = min(snapshot.WholeNode, snapshot.WholeNode*int64(p.Hourly)/int64(g.Price))
 	}
-	if g != nil && g.Template != nil && g.Template.Allocatable.MilliGPU > 0 {
-		p.Share = max(p.Share, snapshot.WholeNode*p.Request.MilliGPU/g.Template.Allocatable.MilliGPU)
-	}
+	p.Share = max(p.Share, shareOfGPUs(p.Request, g))
 	return p
 }

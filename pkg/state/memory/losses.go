@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/billing"
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
@@ -115,6 +116,9 @@ func (m *Memory) observeLosses(s, previous *snapshot.Snapshot, intentOf func(str
 	for _, g := range changed {
 		if l := m.Losses[g.ReplacedBy()]; l != nil {
 			l.fill(confirmedOnlyIn(g, previous.Gang(g.ID)))
+			if g.ReplacedBy() == g.UID && g.HasRunningPods() && gang.New(g).HasMinimum { // The next loss must get a place of its own.
+				l.editPods(func(p *snapshot.LostPod) { p.KeepsPlace = false })
+			}
 		}
 	}
 }
@@ -154,39 +158,6 @@ func awaitsPods(g *snapshot.Gang) bool {
 	return g.Ray.SuspendedByCapmgr || !g.BelowMinimumSince.IsZero() || slices.ContainsFunc(g.Members, isInTransit)
 }
 
-// takeOverLosses catches up with what has happened while no manager was watching.
-func (m *Memory) takeOverLosses(s *snapshot.Snapshot) {
-	m.readFormerLosses(s)
-	for workload, gangs := range m.gangsWithLosses(s, func(*Loss) bool { return true }) {
-		l := m.Losses[workload]
-		l.fill(l.Successors.unseen(gangs))
-	}
-	tariff := billing.NewTariff(s)
-	for _, g := range s.Gangs {
-		isKnown := len(cmp.Or(m.Losses[g.ReplacedBy()], &Loss{}).Pods) > 0
-		hasLostWork := g.WasComplete && !g.NeverWorked && g.Health != snapshot.Failing && !g.Finishing
-		if hasLostWork && !isKnown && !hasStopped(g) {
-			m.addLostPods(s, g, s.Now, unseenLostPods(g, tariff, s.Now)).DisturbedAt = s.Now
-		}
-	}
-}
-
-// unseenLostPods takes the pods that a gang lacks to have been like their running peers. A guess holds their place, but gives no credit.
-func unseenLostPods(g *snapshot.Gang, tariff *billing.Tariff, now time.Time) (pods []snapshot.LostPod) {
-	for _, grp := range g.Groups {
-		peers := onlyIn(g, nil, func(p *snapshot.Pod) bool { return p.Group == grp.Name && isRunning(p) })
-		lost := snapshot.LostPod{Subgroup: grp.Name, Request: grp.Request}
-		if len(peers) > 0 {
-			lost = tariff.Lose(peers[0])
-		}
-		lost.UID, lost.Node, lost.GoneAt, lost.KeepsPlace, lost.IsTaken = "", "", now, true, true
-		for range grp.Min - len(peers) {
-			pods = append(pods, lost)
-		}
-	}
-	return pods
-}
-
 // lossOf returns the record of a gang's workload, and creates it if necessary. Beyond maxLosses, a new record is not kept.
 func (m *Memory) lossOf(g *snapshot.Gang) *Loss {
 	l := cmp.Or(m.Losses[g.ReplacedBy()], &Loss{})
@@ -199,6 +170,7 @@ func (m *Memory) lossOf(g *snapshot.Gang) *Loss {
 // addLostPods adds pods that a gang of a snapshot has lost to the record of its workload.
 func (m *Memory) addLostPods(s *snapshot.Snapshot, g *snapshot.Gang, now time.Time, pods []snapshot.LostPod) *Loss {
 	l := m.lossOf(g)
+	m.isUrgent = m.isUrgent || !g.IsSinglePod() // Single pods come and go too often, and Working describes them well enough.
 	if len(l.Pods) == 0 || !l.AwaitedMove {
 		l.Admission, l.AwaitedMove = admissionIn(s, g)
 	}

@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/pkg/model/billing"
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
@@ -59,7 +60,8 @@ func (c *gangChange) record() {
 	keepsPlace, lost := c.keepsPlace(left), make([]snapshot.LostPod, len(left))
 	for k, p := range left {
 		lost[k] = c.tariff.Lose(p)
-		lost[k].WithNode, lost[k].KeepsPlace, lost[k].GoneAt = c.losesNode(p), keepsPlace, c.goneAt(p)
+		lost[k].WithNode, lost[k].KeepsPlace = c.losesNode(p), keepsPlace
+		lost[k].LostAt, lost[k].GoneAt = c.current.Now, c.goneAt(p)
 	}
 	// A new attempt without a place is new work, and gets no credit either.
 	goesOn := c.before.IsReplica() || (c.after != nil && c.after.HasRunningPods())
@@ -72,17 +74,17 @@ func (c *gangChange) record() {
 // any other gang proves nothing.
 func (c *gangChange) endsWorkload() bool {
 	switch g := c.before; {
-	case g.IsSinglePod() && g.Controller == "":
+	case isBarePod(g):
 		return true
 	case c.after == nil:
 		return g.Kind == "RayCluster" || g.Kind == "RayJob"
 	}
-	return c.after.ReplacedBy() == c.after.UID && hasStopped(c.after)
+	return hasStopped(c.after)
 }
 
-// hasStopped reports whether a gang is deleted, has finished, or is suspended until its owner resumes it.
+// hasStopped reports whether a gang is a whole workload, and is deleted, has finished, or is suspended until its owner resumes it.
 func hasStopped(g *snapshot.Gang) bool {
-	return g.Deleted || g.End != nil || (g.Suspended && !g.Ray.SuspendedByCapmgr)
+	return g.ReplacedBy() == g.UID && health.IsStoppedOnPurpose(g)
 }
 
 // isUnwanted reports whether a pod that has left needs no successor.
@@ -129,19 +131,18 @@ func (c *gangChange) giveAway() {
 	if l == nil || c.before.Kind == "Pod" || (c.after != nil && c.after.HasRunningPods()) {
 		return
 	}
-	hasTimedOut := !c.before.BelowMinimumSince.IsZero() && (c.before.HasBelowMinimumGrace || !c.current.Now.Before(l.HeldUntil()))
+	hasTimedOut := !c.before.BelowMinimumSince.IsZero() && (c.before.HasBelowMinimumGrace || !c.current.Now.Before(l.Kept().HeldUntil()))
 	l.editPods(func(p *snapshot.LostPod) { p.IsTaken, p.KeepsPlace = true, p.KeepsPlace && hasTimedOut })
 }
 
 // keepsPlace reports whether the successors of some pods go before waiting work, and notes who was to blame for the loss.
 func (c *gangChange) keepsPlace(left []*snapshot.Pod) bool {
 	g, l, now := c.before, c.lossOf(c.before), c.current.Now
-	hasWorked := (!g.NeverWorked || g.Health == snapshot.Running) && g.Ray.Program.AwaitsGroupSince.IsZero() && !isPartlyBound(g)
 	isLoop := c.Exits[workloadKey(g)].Repeats || (g.Health == snapshot.Failing && g.Failure.Kind != snapshot.Exited)
 	hasFailed := !slices.ContainsFunc(left, c.losesNode) && (isLoop || c.hasFailed(left, l))
 	if hasFailed {
 		l.FailedAt = now
-	} else if hasWorked {
+	} else if hasWorked(g) {
 		l.DisturbedAt = now
 		return true
 	}
@@ -149,10 +150,17 @@ func (c *gangChange) keepsPlace(left []*snapshot.Pod) bool {
 	if isLoop { // The other pods of a training often crash until a lost one is back.
 		return wasDisturbed && !g.IsSinglePod() && len(l.Pods) > 0
 	}
-	return wasDisturbed || (hasWorked && now.Sub(startOf(g)) >= containers.LongRun)
+	return wasDisturbed || (hasWorked(g) && now.Sub(startOf(g)) >= containers.LongRun)
 }
 
-func isPartlyBound(g *snapshot.Gang) bool { return !g.BelowMinimumSince.IsZero() && !g.WasComplete }
+// hasWorked reports whether a gang has had all that it needs to work.
+func hasWorked(g *snapshot.Gang) bool {
+	isPartlyBound := !g.BelowMinimumSince.IsZero() && !g.WasComplete
+	wasReady := !g.NeverWorked || g.Health == snapshot.Running
+	return wasReady && !isPartlyBound && g.Ray.Program.AwaitsGroupSince.IsZero()
+}
+
+func isBarePod(g *snapshot.Gang) bool { return g.IsSinglePod() && g.Controller == "" }
 
 // hasFailed reports whether some pods leave because the program has failed. An operator may then delete the healthy ones too.
 func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {

@@ -51,6 +51,8 @@ type Memory struct {
 	Losses     map[string]*Loss          `json:"losses,omitempty"`
 	Vacancies  map[string]formerVacancy  `json:"vacancies,omitempty"`
 	NodeLosses map[string]formerNodeLoss `json:"nodeLosses,omitempty"`
+	// Working has the same keys. It is filled in when the memory is saved, and used up by the next leader's first snapshot.
+	Working map[string]Working `json:"working,omitempty"`
 	// ReplicaLosses is the field of the same name in snapshot.Snapshot.
 	ReplicaLosses map[string]time.Time `json:"replicaLosses,omitempty"`
 	// Series holds the runtimes of recurring GPU workloads that declare no runtime.
