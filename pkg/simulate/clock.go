@@ -96,8 +96,9 @@ func (c *Clock) advance(to time.Time) error {
 	return c.Events.Run(to)
 }
 
-// maxCycles limits the scheduling cycles after one event, so that time passes even if the plans never settle.
-const maxCycles = 20
+// maxCycles limits the scheduling cycles after one event, so that time passes even if the plans never settle. In a shortage, each
+// refusal of a node group in a zone takes a cycle.
+const maxCycles = 100
 
 // Schedule runs scheduling cycles until a plan has no steps. If the plans do not settle, it continues a second later.
 func (c *Clock) Schedule() error {
