@@ -44,9 +44,11 @@ func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) err
 	e.autoscaler.see(p.Unschedulable, e.cluster.Now)
 	var errs []error
 	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
-	for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {
-		errs = append(errs, apply(p, step))
-	}
+	e.cluster.BeforeRayAutoscaler(func() {
+		for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {
+			errs = append(errs, apply(p, step))
+		}
+	})
 	e.unprotect(p.Remedies.Unprotected)
 	e.hurryDrains(p.UrgentDeadlines)
 	e.writeStatuses(p.Statuses)

@@ -23,6 +23,8 @@ type Cluster struct {
 	// CompletesRollouts lets the new version of a Deployment or RayService replace the old one. Without it, both versions stay, because
 	// only the real program knows when it serves.
 	CompletesRollouts bool
+	// RayAutoscaler removes the surplus workers of the RayClusters that enable it.
+	RayAutoscaler RayAutoscaler
 
 	kubelets  *kubelets
 	devices   *draDriver
@@ -57,7 +59,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		apps:      &appsController{api: api},
 		operators: newGenericOperator(api, capmgr.Kinds),
 	}
-	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped}
+	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped, autoscaler: &c.RayAutoscaler}
 	// The controllers run in this order. The ones that remove pods come before the ones that replace them.
 	api.controllers = []controller{
 		&garbageCollector{api: api, deletedAt: map[types.UID]time.Time{}},

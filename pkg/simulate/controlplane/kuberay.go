@@ -15,8 +15,9 @@ import (
 type kubeRayOperator struct {
 	passive
 
-	api     *APIServer
-	stopped *bool
+	api        *APIServer
+	stopped    *bool
+	autoscaler *RayAutoscaler
 }
 
 func (c *kubeRayOperator) written(o store.Object) {

@@ -8,7 +8,6 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
@@ -32,7 +31,7 @@ func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
 	skip := func(group string) bool { return waiting[group] || tooLarge && group != ray.HeadGroup }
 	for again := true; again; {
 		pods := c.api.ownedPods(rc)
-		changes := kuberay.Reconcile(withAutoscalerChoice(rc, pods), pods, skip)
+		changes := kuberay.Reconcile(c.autoscaler.choose(rc, pods), pods, skip)
 		for _, d := range changes.Delete {
 			c.api.deletePod(d.Pod, c.api.Now)
 			waiting[d.Group] = waiting[d.Group] || c.api.Objects.Find(d.Pod) != nil
@@ -40,28 +39,6 @@ func (c *kubeRayOperator) reconcilePods(rc *rayv1.RayCluster) {
 		c.createReplicas(rc, changes.Create)
 		again = changes.Requeue && c.api.pacer.waiting(rc) == 0
 	}
-}
-
-// withAutoscalerChoice stands in for Ray's autoscaler, to which KubeRay leaves the removal of surplus workers. If the
-// autoscaler is enabled, it sorts the pods so that terminating, pending and young ones come first, and returns a RayCluster for which
-// KubeRay deletes the surplus in that order.
-func withAutoscalerChoice(rc *rayv1.RayCluster, pods []*corev1.Pod) *rayv1.RayCluster {
-	if !ptr.Deref(rc.Spec.EnableInTreeAutoscaling, false) {
-		return rc
-	}
-	bound := func(p *corev1.Pod) int {
-		if p.DeletionTimestamp != nil {
-			return -1
-		}
-		return min(1, len(p.Spec.NodeName))
-	}
-	slices.SortFunc(pods, func(a, b *corev1.Pod) int {
-		return cmp.Or(cmp.Compare(bound(a), bound(b)), b.CreationTimestamp.Compare(a.CreationTimestamp.Time),
-			cmp.Compare(len(b.Name), len(a.Name)), cmp.Compare(b.Name, a.Name))
-	})
-	manual := *rc
-	manual.Spec.EnableInTreeAutoscaling = nil
-	return &manual
 }
 
 // createReplicas creates the pods of new replicas. Each worker gets the lowest number that is free in its group.
