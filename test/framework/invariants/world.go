@@ -75,6 +75,13 @@ func (w *World) Apply(p *plan.Plan) error {
 	return errors.Join(errs...)
 }
 
+// AsCapmgr makes a change for which the judge holds capmgr responsible. It serves to test the judge.
+func (w *World) AsCapmgr(change func()) []judge.Violation {
+	w.Judge.Note(w.list().visible())
+	change()
+	return w.Judge.Check(w.list().visible())
+}
+
 // isOfSuspendedJob reports whether a step was skipped because the same plan suspends a RayJob, whose cluster the simulated KubeRay deletes
 // at once.
 func isOfSuspendedJob(skipped string, p *plan.Plan) bool {

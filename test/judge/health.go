@@ -1,0 +1,125 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+)
+
+const (
+	// lasting is the time after which a fault must be reported.
+	lasting = 90 * time.Minute
+	// afterglow is how long an alarm may outlast its fault, because capmgr learns of a repair only at its next attempt.
+	afterglow = 2 * time.Hour
+
+	calledHealthy = "a lasting fault is called healthy"
+)
+
+// Headline is the top of `capmgr status`.
+type Headline struct {
+	Text string
+	// Problems has the text of all problems that are listed below it.
+	Problems string
+}
+
+func (h Headline) isHealthy() bool { return strings.HasPrefix(h.Text, "Healthy") }
+
+// health is what the judge remembers about faults.
+type health struct {
+	// usual has each queue as it was first seen. Any later difference counts as a slip.
+	usual map[string]*queuev2.Queue
+	// obstacleAt is the last time at which a workload may have had a good reason to get no nodes, and faultAt the last time at which anything
+	// was wrong.
+	obstacleAt, faultAt time.Time
+	// starvedSince is since when pods have waited while no instance joins.
+	starvedSince time.Time
+	// concealed describes a healthy headline during that time. It was wrong if the next instance does not join either.
+	concealed string
+	last      Headline
+}
+
+func (j *Guarantees) noteFaults() {
+	h, v := &j.health, j.now
+	if h.usual == nil {
+		h.usual = v.queues
+	}
+	isRefused := slices.ContainsFunc(v.requests, func(r *request) bool { return hasFailed(r.CapacityRequest) })
+	isLate := slices.ContainsFunc(v.machines, func(m *machine) bool { return m.Node == nil && j.since(m.Launched) > returnTime/2 })
+	if isRefused || isLate || !j.money.failingSince.IsZero() || j.hasSlip() {
+		h.obstacleAt, h.faultAt = v.Now, v.Now
+	}
+	isUnsound := func(m *machine) bool { return m.IsOutdated || m.Node != nil && !m.isUsable() }
+	if slices.ContainsFunc(v.machines, isUnsound) || slices.ContainsFunc(j.workloads, j.isInTrouble) {
+		h.faultAt = v.Now
+	}
+	lacksNodes := func(w *workload) bool {
+		return w.missing() > 0 && !w.hasEnded() && w.status.Reason != "WaitingForQuota"
+	}
+	j.track(&h.starvedSince, !j.money.failingSince.IsZero() && slices.ContainsFunc(j.workloads, lacksNodes))
+	for _, w := range j.workloads {
+		isAlone := slices.ContainsFunc(w.pods, (*pod).waits) && (v.queues[w.queue] == nil || v.gpusIn("") == 0 && j.since(h.obstacleAt) > afterglow)
+		j.track(&w.ignoredSince, isAlone)
+	}
+}
+
+// isInTrouble reports whether a workload does not start, has not got its lost pods back, or is a service that lacks pods.
+func (j *Guarantees) isInTrouble(w *workload) bool {
+	waitsLong := func(p *pod) bool { return p.waits() && j.since(p.CreationTimestamp.Time) > returnTime }
+	return w.stalled > returnTime || j.since(w.stalledSince) > returnTime || w.place != nil ||
+		hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
+}
+
+func (j *Guarantees) hasSlip() bool {
+	for name, usual := range j.health.usual {
+		q := j.now.queues[name]
+		if q != usual && (q == nil || !equality.Semantic.DeepEqual(q.Spec, usual.Spec) || !equality.Semantic.DeepEqual(q.Annotations, usual.Annotations)) {
+			return true
+		}
+		j.health.usual[name] = q
+	}
+	return false
+}
+
+// CheckHeadline compares what `capmgr status` says now with the faults that the judge has seen.
+func (j *Guarantees) CheckHeadline(h Headline) {
+	if h.isHealthy() != j.health.last.isHealthy() {
+		j.Timeline.Add(j.now.Now, "capmgr status says: %s", h.Text)
+	}
+	wasAlarming := j.health.last.Text != "" && !j.health.last.isHealthy()
+	j.health.last = h
+	if fault := j.lastingFault(h); h.isHealthy() && fault != "" {
+		j.violated(HonestHealth, calledHealthy, "the headline is %q, although %s", h.Text, fault)
+	}
+	if d := j.since(j.health.starvedSince); d > lasting && h.isHealthy() {
+		j.health.concealed = fmt.Sprintf("the headline was %q, although work waited, and no instance had joined for %s", h.Text, formatDuration(d))
+	}
+	if !h.isHealthy() && wasAlarming && !j.now.namesExpensiveNode(h) && j.now.Now.After(j.health.faultAt.Add(afterglow)) {
+		j.violated(HonestHealth, "an alarm has no cause", "nothing is wrong, but the headline is %q", h.Text)
+	}
+}
+
+// namesExpensiveNode reports whether a headline is about a node whose pods could have their GPUs for clearly less.
+func (v *view) namesExpensiveNode(h Headline) bool {
+	return slices.ContainsFunc(v.machines, func(m *machine) bool {
+		isCheaper := func(g Group) bool { return clearlyHigher*g.Price*total(m.pods, gpusOf) < m.group.Price*float64(g.GPUs) }
+		return m.Node != nil && strings.Contains(h.Text, m.Node.Name) && slices.ContainsFunc(v.Groups, isCheaper)
+	})
+}
+
+// lastingFault describes a fault that needs somebody, if there is one. A mistake in one workload only has to be listed.
+func (j *Guarantees) lastingFault(h Headline) string {
+	for _, w := range j.workloads {
+		if d := j.since(w.stalledSince); d > lasting && !strings.Contains(h.Problems, w.GetName()) {
+			return fmt.Sprintf("%s has not been ready for %s", w.GetName(), formatDuration(d))
+		}
+		if d := j.since(w.ignoredSince); d > lasting && !strings.Contains(h.Problems, w.GetName()) {
+			return fmt.Sprintf("%s has waited for %s, and no other work is in its way", w.GetName(), formatDuration(d))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,115 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+// returnTime is enough for a lost pod to get a new node.
+const returnTime = 15 * time.Minute
+
+// place is what a workload that has worked is owed after a loss.
+type place struct {
+	goneAt time.Time
+	// perGPU is the cheapest charge for one GPU among the pods that it had.
+	perGPU charge
+	// overtaken says who has taken its room in a limit at overtakenAt.
+	overtaken   string
+	overtakenAt time.Time
+	// unservedSince is since when nothing has been on its way, although the cloud and the queues have been in order.
+	unservedSince time.Time
+}
+
+func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
+	switch {
+	case w.hasEnded():
+		w.place, w.workingSince = nil, time.Time{}
+	case w.missing() <= 0:
+		w.place = nil
+		j.track(&w.workingSince, !w.workingSince.IsZero() || total(only(w.pods, (*pod).isReady), gpusOf) >= w.minimum())
+	case !w.workingSince.IsZero():
+		w.place, w.workingSince = j.placeAfterLoss(w, isByCapmgr), time.Time{}
+	}
+	p := w.place
+	if p == nil {
+		return
+	}
+	if slices.ContainsFunc(w.pods, func(p *pod) bool { return p.isLeaving }) && j.since(p.goneAt) < keptFor {
+		p.goneAt = j.now.Now
+	}
+	isServed := slices.ContainsFunc(j.now.requests, func(r *request) bool { return r.workload == w.GetUID() })
+	for _, s := range steps {
+		if text := j.overtakes(s, w, isServed); text != "" && p.overtaken == "" && j.since(p.goneAt) < keptFor {
+			p.overtaken, p.overtakenAt = text, j.now.Now
+		}
+	}
+	j.track(&p.unservedSince, !isServed && j.health.obstacleAt.Before(p.goneAt.Add(-2*time.Hour)))
+	switch {
+	case j.since(p.overtakenAt) > returnTime:
+		j.violated(KeepsPlace, "waiting work takes the place of lost pods", "%s still lacks %g GPUs, %s after %s",
+			w.GetName(), w.missing(), formatDuration(j.since(p.overtakenAt)), p.overtaken)
+	case j.since(p.unservedSince) > time.Hour && p.overtaken == "":
+		j.violated(KeepsPlace, "lost pods are not replaced", "%s has lacked %g GPUs for %s, and is %s",
+			w.GetName(), w.missing(), formatDuration(j.since(p.unservedSince)), w.status.Reason)
+	}
+}
+
+// placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.
+func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
+	isSound := func(p *pod) bool { return p.isOnSoundNode() && j.now.byUID[p.UID] != nil }
+	failedByItself := !isByCapmgr && count(w.stopped, isSound) == len(w.stopped) && !slices.ContainsFunc(w.pods, (*pod).runs)
+	if isByCapmgr && w.status.IsPreempted || failedByItself && j.since(w.workingSince) < time.Hour {
+		return nil
+	}
+	var kept *place
+	for _, p := range only(w.stopped, func(p *pod) bool { return p.machine != nil && p.MilliGPU > 0 }) {
+		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
+		if kept == nil || dollars(c) < dollars(kept.perGPU) {
+			kept = &place{goneAt: j.now.Now, perGPU: c}
+		}
+	}
+	return kept
+}
+
+// overtakes describes a step that leaves too little of a limit for the lost pods of a workload. It returns "" for any other step.
+func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
+	k := slices.IndexFunc(j.workloads, func(other *workload) bool { return other.GetUID() == s.workload })
+	isOwnLoss := func(l *loss) bool { return l.belongsTo(s.workload) } // Replacements have no order among each other.
+	if k < 0 || s.workload == w.GetUID() || slices.ContainsFunc(j.limits.losses, isOwnLoss) {
+		return ""
+	}
+	if j.mayPreempt(j.workloads[k], w) {
+		j.health.obstacleAt = j.now.Now
+		return ""
+	}
+	for _, q := range j.now.path(w.queue) {
+		most := q.Spec.Resources.GPU.Limit
+		if j.now.isIn(s.queue, q.Name) && total(s.pods, gpusOf) > 0 && most >= 0 && j.now.gpusIn(q.Name)+w.missing() > most {
+			return fmt.Sprintf("%s took its room among the %g GPUs of queue %s", s.name, most, q.Name)
+		}
+	}
+	needed := w.place.perGPU
+	needed.share *= w.missing()
+	for _, l := range slices.Concat(j.now.limitsOf(w.queue), j.now.clusterLimits()) {
+		with, without := l.sum(j.limits.charges(l.queue, []*step{s}, nil)), l.sum(j.limits.charges(l.queue, nil, nil))
+		if !isServed && with > without+rounding && with+l.measure(needed) > l.most+rounding {
+			return fmt.Sprintf("%s took its room among the %g %s of %s", s.name, l.most, l.unit, ownerName(l.queue))
+		}
+	}
+	return ""
+}
+
+// mayPreempt knows the priority class train, and takes every other class to be higher and not preemptible.
+func (j *Guarantees) mayPreempt(w, victim *workload) bool {
+	isLow := func(w *workload) bool { return w.priority() == "" || w.priority() == "train" }
+	if w.queue == victim.queue {
+		return isLow(victim) && !isLow(w)
+	}
+	q := j.now.queues[victim.queue]
+	return q == nil || isLow(victim) && q.Spec.Resources.GPU.Quota >= 0 && j.now.gpusIn(q.Name)+victim.missing() > q.Spec.Resources.GPU.Quota
+}
+
+func (v *view) gpusIn(queue string) float64 {
+	return total(only(v.pods, func(p *pod) bool { return p.runs() && v.isIn(p.queue, queue) }), gpusOf)
+}

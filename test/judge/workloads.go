@@ -1,0 +1,117 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// workload is a top owner with what has happened to it.
+type workload struct {
+	metav1.Object
+	queue  string
+	status Status
+	// pods has its pods, and stopped those that have stopped running since the view before.
+	pods, stopped []*pod
+
+	// workingSince is zero unless its minimum has been ready, and has kept its nodes since.
+	workingSince time.Time
+	// place is nil unless it waits for pods that it has lost.
+	place *place
+	// disturbance says what capmgr has done to the RayCluster with the name attempt.
+	disturbance, attempt string
+
+	moves      []time.Time
+	mostPods   int
+	quietStops int
+	// stalledSince is since when one of its pods has had a node without being ready, and stalled adds up such time until all are ready.
+	stalledSince time.Time
+	stalled      time.Duration
+	// ignoredSince is since when it has waited in an empty cluster or for a missing queue.
+	ignoredSince time.Time
+}
+
+func (j *Guarantees) updateWorkloads() {
+	j.workloads = slices.DeleteFunc(j.workloads, func(w *workload) bool {
+		w.Object, w.pods, w.stopped = j.now.Object(w.GetUID()), nil, nil
+		return w.Object == nil
+	})
+	for _, p := range j.now.pods {
+		w := j.workloadOf(p)
+		if w == nil && !p.isLeaving && p.queue != "" {
+			w = &workload{Object: p.workload, queue: p.queue}
+			j.workloads = append(j.workloads, w)
+		}
+		if w != nil {
+			w.pods = append(w.pods, p)
+		}
+	}
+	for _, p := range j.now.stoppedSince(j.before) {
+		if w := j.workloadOf(p); w != nil {
+			w.stopped = append(w.stopped, p)
+		}
+	}
+}
+
+func (j *Guarantees) workloadOf(p *pod) *workload {
+	uid := p.workload.GetUID()
+	if k := slices.IndexFunc(j.workloads, func(w *workload) bool { return w.GetUID() == uid }); k >= 0 {
+		return j.workloads[k]
+	}
+	return nil
+}
+
+// minimum returns the GPUs that the workload needs. For kinds other than Ray's, these are the GPUs of all pods of its oldest version.
+func (w *workload) minimum() (gpus float64) {
+	var spec *rayv1.RayClusterSpec
+	switch o := w.Object.(type) {
+	case *rayv1.RayJob:
+		spec = o.Spec.RayClusterSpec
+	case *rayv1.RayService:
+		spec = &o.Spec.RayClusterSpec
+	case *rayv1.RayCluster:
+		spec = &o.Spec
+	}
+	if spec == nil {
+		return total(only(w.pods, func(p *pod) bool {
+			return p.controller == w.pods[0].controller && (!p.isLeaving || !hasVersions(w.Object))
+		}), gpusOf)
+	}
+	for k := range spec.WorkerGroupSpecs {
+		g := &spec.WorkerGroupSpecs[k]
+		each := g.Template.Spec.Containers[0].Resources.Limits[v1alpha1.GPUResource]
+		gpus += float64(ptr.Deref(g.MinReplicas, 0)*max(1, g.NumOfHosts)) * float64(each.Value())
+	}
+	return gpus
+}
+
+// missing returns the GPUs of its minimum that the workload does not hold.
+func (w *workload) missing() float64 { return w.minimum() - total(only(w.pods, (*pod).runs), gpusOf) }
+
+func (w *workload) hasEnded() bool {
+	job, isJob := w.Object.(*rayv1.RayJob)
+	return isJob && rayv1.IsJobDeploymentTerminal(job.Status.JobDeploymentStatus)
+}
+
+func (w *workload) priority() string { return w.GetLabels()[v1alpha1.PriorityClassLabel] }
+
+func (p *pod) isReady() bool {
+	return p.runs() && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
+
+func (p *pod) isStalled() bool { return p.runs() && !p.isReady() }
+
+func (p *pod) isOnSpotUnasked() bool {
+	return p.machine != nil && p.machine.group.IsSpot && p.Spec.NodeSelector["karpenter.sh/capacity-type"] != v1alpha1.CapacityTypeSpot
+}
+
+// isOnSoundNode is false if the pod's node has failed or is about to go.
+func (p *pod) isOnSoundNode() bool { return p.machine == nil || p.machine.isUsable() }
