@@ -87,16 +87,23 @@ func (s *scene) eventsFile() []byte {
 	for _, line := range s.setup {
 		fmt.Fprintln(&b, line)
 	}
+	b.Write(formatEvents(s.events))
+	b.WriteString(ending)
+	return b.Bytes()
+}
+
+// formatEvents lets the time between events pass.
+func formatEvents(events []event) []byte {
+	var b bytes.Buffer
 	var now time.Duration
 	byTime := func(a, b event) int { return cmp.Compare(a.at, b.at) }
-	for _, e := range slices.SortedStableFunc(slices.Values(s.events), byTime) {
+	for _, e := range slices.SortedStableFunc(slices.Values(events), byTime) {
 		if e.at > now {
 			fmt.Fprintln(&b, "pass", formatDuration(e.at-now))
 			now = e.at
 		}
 		fmt.Fprintln(&b, e.line)
 	}
-	b.WriteString(ending)
 	return b.Bytes()
 }
 

@@ -1,0 +1,105 @@
+package generate
+
+import (
+	"fmt"
+	"time"
+)
+
+// A trouble begins at a time, and is over three days later at the latest.
+type trouble func(t team, d dice, at time.Duration) episode
+
+// troubles has what goes wrong, and how often it does in a fortnight.
+var troubles = []struct {
+	draw  trouble
+	times []int
+}{
+	{team.drawMishap, []int{6, 10, 14}},
+	{team.drawInterruption, []int{2, 6}},
+	{team.drawShortage, []int{1, 2, 3}},
+	{team.drawDrift, []int{0, 1, 2}},
+	{team.drawBrokenNodes, []int{0, 0, 1}},
+	{team.drawFailedStart, []int{0, 1}},
+	{team.drawSlip, []int{0, 1}},
+	{team.drawRestart, []int{2, 4}},
+}
+
+func (t team) drawTroubles(d dice) (all []episode) {
+	for _, kind := range troubles {
+		for range oneOf(d, kind.times...) {
+			at := d.span(time.Hour, 11*day)
+			if len(all) > 0 && d.chance(0.3) { // Two things go wrong at a time.
+				at = oneOf(d, all...).events[0].at + d.span(0, 20*time.Minute) - 5*time.Minute
+			}
+			all = append(all, kind.draw(t, d, at))
+		}
+	}
+	return all
+}
+
+func (team) drawMishap(d dice, at time.Duration) (e episode) {
+	kind := oneOf(d, "node-vanishes", "node-hangs", "node-is-drained", "pod-is-deleted", "pod-is-evicted", "job-fails")
+	e.at(at, "mishap %s %s %d", kind, oneOf(d, "train.*worker", "train.*worker", "chat|web", ".*worker|notebook"), d.between(0, 99))
+	return e
+}
+
+func (team) drawInterruption(d dice, at time.Duration) (e episode) {
+	for range oneOf(d, 1, 1, 3) {
+		e.at(at, "mishap spot-is-interrupted . %d", d.between(0, 99))
+	}
+	return e
+}
+
+func (t team) drawShortage(d dice, at time.Duration) (e episode) {
+	end := at + d.span(5*time.Minute, oneOf(d, time.Hour, 3*time.Hour, 12*time.Hour))
+	isSoldOut := oneOf(d, market.hasOneGPU, market.hasOneGPU,
+		func(m market) bool { return m.capacityType == "spot" || m.size == "xlarge" },
+		func(m market) bool { return m.size == "12xlarge" },
+		func(m market) bool { return m.size != "48xlarge" })
+	for _, g := range t.groups {
+		if isSoldOut(g) {
+			e.at(at, "deliver %s %d insufficient capacity", g.name, oneOf(d, 0, 0, 0, 1))
+			e.at(end, "accept %s", g.name)
+		}
+	}
+	return e
+}
+
+func (t team) drawDrift(_ dice, at time.Duration) (e episode) {
+	for _, g := range t.groups {
+		e.at(at, "drift-all %s", g.name)
+	}
+	return e
+}
+
+// drawBrokenNodes keeps all new instances from joining. capmgr can see the repair only if it changes the node class.
+func (t team) drawBrokenNodes(d dice, at time.Duration) (e episode) {
+	end, changesClass := at+d.span(2*time.Hour, 60*time.Hour), d.chance(0.5)
+	for _, g := range t.groups {
+		e.at(at, "boot-time %s 1000h", g.name)
+		if e.at(end, "boot-time %s 4m", g.name); changesClass {
+			e.at(end, "template %s repaired", g.name)
+		}
+	}
+	return e
+}
+
+// drawFailedStart returns a job whose workers never start. Its owner deletes it in the end.
+func (team) drawFailedStart(d dice, at time.Duration) episode {
+	e := withFile("broken", rayJobOf("broken", "dev", 0, rayWorkers("gpu", 2, 2, 2, 1)))
+	e.at(at, "containers broken.*worker %s", oneOf(d, "no-image", "no-secret"))
+	e.at(at, "create broken")
+	e.at(at+d.span(2*time.Hour, 60*time.Hour), "complete rayjob/broken")
+	return e
+}
+
+func (team) drawSlip(d dice, at time.Duration) (e episode) {
+	queue := fmt.Sprint("queue/", oneOf(d, "prod", "research", "dev"))
+	e.at(at, "slip %s %s", queue, oneOf(d, "deleted", "one-gpu", "no-quota", "only-gpus", "parent", "namespaces", "scaling", "budget"))
+	e.at(at+d.span(5*time.Minute, oneOf(d, time.Hour, 8*time.Hour)), "correct %s", queue)
+	return e
+}
+
+func (team) drawRestart(_ dice, at time.Duration) (e episode) {
+	e.at(at, "restart")
+	return e
+}
