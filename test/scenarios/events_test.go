@@ -29,6 +29,7 @@ type scenario struct {
 	world *invariants.World
 	start time.Time
 	files map[string][]byte
+	longRun
 
 	plan         *plan.Plan   // the plan that the event apply carries out
 	plans        []*plan.Plan // all plans so far
@@ -102,6 +103,12 @@ var events = map[string]struct {
 	"judge": {0, ": let the reference judge all later plans; what it finds fails the scenario after the last event", startJudging},
 	"judge-to-the-end": {0, ": complete the running workloads one by one, and let the reference judge each state of rest",
 		judgeToTheEnd},
+
+	"judge-guarantees":      {0, ": let the judge check all five guarantees during pass; it always checks the limits", judgeGuarantees},
+	"quiet-day":             {0, ": tell the judge that nothing more happens, so the cluster must come to rest", quietDay},
+	"run-job":               {3, "FILE [brittle-]training|tasks DURATION: create the RayJob of that name, which ends after that much work", runJob},
+	"mishap":                {3, "KIND PATTERN N: a key of mishaps strikes the Nth of the running pods whose names match", mishap},
+	"remove-oldest-workers": {0, ": from now on, Ray's autoscaler removes the oldest workers first", removeOldestWorkers},
 
 	"at":    {1, "TIME since the start: move the clock", at},
 	"after": {1, "DURATION: move the clock", after},
@@ -237,6 +244,7 @@ func (s *scenario) runEvent(line string) (string, error) {
 		return "", fmt.Errorf("usage: %s %s", words[0], e.usage)
 	}
 	output, err := e.do(s, words[1:])
+	s.recordEvent(line, output)
 	s.removeGates()
 	return output, errors.Join(err, s.failedChecks)
 }

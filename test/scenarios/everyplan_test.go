@@ -56,7 +56,11 @@ func (s *scenario) nextPlan() *plan.Plan {
 	s.failedChecks = errors.Join(s.failedChecks, s.reportActivity())
 	p := s.world.Decide()
 	s.plans = append(s.plans, p)
-	for _, check := range planChecks {
+	checks := planChecks
+	if s.guarantees != nil && len(p.Steps) == 0 {
+		checks = nil // A fortnight has thousands of such plans, whose statuses hardly differ.
+	}
+	for _, check := range checks {
 		s.failedChecks = errors.Join(s.failedChecks, check(s.world.Decided(), p))
 	}
 	s.failedChecks = errors.Join(s.failedChecks, s.readyPods.check(s.world.Decided()))

@@ -32,13 +32,16 @@ func pass(s *scenario, args []string) (string, error) {
 		Cycle: func() (*plan.Plan, error) {
 			s.removeGates()
 			s.submitReadyJobs()
+			if err := s.catchUp(&clock); err != nil {
+				return nil, err
+			}
 			if s.hasAgent && (last == nil || len(last.Steps) > 0) {
 				// The manager also decides every few seconds, and so notices when GPUs have begun to count as unused.
 				clock.At(s.world.Now.Add(11*time.Minute), func() error { return nil })
 			}
 			last = s.nextPlan()
 			output.WriteString(formatSteps(last))
-			err := errors.Join(s.failedChecks, s.world.Apply(s.withoutRefusedBinds(last)))
+			err := errors.Join(s.failedChecks, s.applyJudged(s.withoutRefusedBinds(last)))
 			s.failedChecks = nil
 			if len(last.Steps) > 0 {
 				s.world.Reconcile()

@@ -102,6 +102,9 @@ func runScenario(t *testing.T, a *txtar.Archive) (*scenario, []byte) {
 	if *logTexts {
 		t.Logf("texts:\n%s", strings.Join(s.texts(), ""))
 	}
+	for _, report := range s.brokenGuarantees() {
+		t.Error(report)
+	}
 	for _, v := range s.violations() {
 		t.Error(v)
 	}

@@ -75,9 +75,12 @@ func (w *World) Apply(p *plan.Plan) error {
 	return errors.Join(errs...)
 }
 
+// ShowJudge lets the judge see what others have done to the cluster.
+func (w *World) ShowJudge() { w.Judge.Note(w.list().visible()) }
+
 // AsCapmgr makes a change for which the judge holds capmgr responsible. It serves to test the judge.
 func (w *World) AsCapmgr(change func()) []judge.Violation {
-	w.Judge.Note(w.list().visible())
+	w.ShowJudge()
 	change()
 	return w.Judge.Check(w.list().visible())
 }
