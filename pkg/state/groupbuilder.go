@@ -27,6 +27,8 @@ type groupBuilder struct {
 	gpus      *gpuCache
 	memory    *memory.Memory
 
+	// buyers has the queue of each request.
+	buyers         map[types.NamespacedName]string
 	launchFailures map[launchScope]snapshot.LaunchFailure
 	// templatesByProfile indexes the observed templates by daemonProfile. It is nil until it is needed.
 	templatesByProfile map[string][]*memory.NodeTemplate
@@ -39,6 +41,10 @@ func (b *groupBuilder) addNodeGroups() {
 	b.memory.ObserveBootTimes(b.requests)
 	b.groups.listed.expire(b.snapshot.Now)
 	b.groups.agePrices(b.snapshot.Now)
+	b.buyers = make(map[types.NamespacedName]string, len(b.requests))
+	for _, r := range b.requests {
+		b.buyers[requestKey(r)] = r.Spec.Queue
+	}
 	for k := range b.config.NodeGroups {
 		config := &b.config.NodeGroups[k]
 		g := &snapshot.NodeGroup{
@@ -103,10 +109,6 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 	}
 	g.Disruption = (*snapshot.DisruptionPolicy)(observed.Disruption)
 	b.groups.setGroupPrice(g, config, observed)
-	buyers := map[string]string{} // This maps each CapacityRequest to its queue.
-	for _, r := range b.requests {
-		buyers[r.Namespace+"/"+r.Name] = r.Spec.Queue
-	}
 	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
 	for _, i := range b.groups.sortedInstances[g.Name] {
 		g.Instances = append(g.Instances, snapshot.Instance{
@@ -115,7 +117,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 			State:    b.instanceState(i),
 			Launched: i.Launched,
 			OrphanOf: b.orphanedRequest(i),
-			Queue:    buyers[i.CapacityRequest],
+			Queue:    b.queueOfBuyer(i),
 
 			NotLaunched: i.NotLaunched,
 		})
@@ -214,17 +216,19 @@ func (b *groupBuilder) orphanedRequest(i cloud.Instance) string {
 	return ""
 }
 
+func (b *groupBuilder) queueOfBuyer(i cloud.Instance) string {
+	namespace, name, _ := strings.Cut(i.CapacityRequest, "/")
+	return b.buyers[types.NamespacedName{Namespace: namespace, Name: name}]
+}
+
 // addUnlistedInstances adds the instances that the status of a request names but the cloud does not list yet, unless an open request
 // already accounts for them. They are billed from their first second, so they have to count against the limits.
 func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 	for _, r := range b.requests {
-		launched, state, counts := b.unlistedState(r)
-		if !counts {
-			continue
-		}
 		for _, id := range statusInstances(r, g.Name) {
+			launched, state, counts := b.unlistedState(r)
 			// An instance that was listed earlier and is now missing has been terminated.
-			if !b.groups.listed.has(id) && g.Instance(id) == nil {
+			if counts && !b.groups.listed.has(id) && g.Instance(id) == nil {
 				g.Instances = append(g.Instances, snapshot.Instance{
 					ID:       id,
 					Zone:     g.Zone,
