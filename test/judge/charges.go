@@ -69,25 +69,26 @@ func ownerName(queue string) string {
 
 type scaling struct {
 	*v1alpha1.Scaling
-	queue string
+	queue        string
+	isAnnotation bool
 }
 
 // scalingOf returns the settings that apply to a queue, from the configuration, the annotations and the defaults.
 func (v *view) scalingOf(queue string) (all []scaling) {
 	for _, q := range v.path(queue) {
 		if s := v.Config.Queues[q.Name].Scaling; s != nil {
-			all = append(all, scaling{s, q.Name})
+			all = append(all, scaling{s, q.Name, false})
 		}
 		if text, isSet := q.Annotations[v1alpha1.ScalingAnnotation]; isSet {
 			s, err := v1alpha1.ParseScalingAnnotation(text)
 			if err != nil {
 				s = &v1alpha1.Scaling{MaxNewNodesPerHour: new(int32(0))} // An invalid annotation allows no purchase.
 			}
-			all = append(all, scaling{s, q.Name})
+			all = append(all, scaling{s, q.Name, true})
 		}
 	}
 	if s := v.Config.Defaults.Scaling; len(all) == 0 && s != nil && v.queues[queue] != nil {
-		all = append(all, scaling{s, queue})
+		all = append(all, scaling{s, queue, false})
 	}
 	return all
 }

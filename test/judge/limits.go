@@ -136,7 +136,7 @@ func total[T any](items []T, of func(T) float64) (sum float64) {
 	return sum
 }
 
-// checkRates checks maxNewNodesPerHour, from which nobody is exempt.
+// checkRates checks maxNewNodesPerHour.
 func (j *Limits) checkRates(s *step) {
 	if len(s.requests) == 0 {
 		return
@@ -150,7 +150,9 @@ func (j *Limits) checkRates(s *step) {
 	}
 	check("", j.now.Config.Limits.MaxNewNodesPerHour)
 	for _, settings := range j.now.scalingOf(s.queue) {
-		check(settings.queue, settings.MaxNewNodesPerHour)
+		if !settings.isAnnotation || !j.restoresService(s) {
+			check(settings.queue, settings.MaxNewNodesPerHour)
+		}
 	}
 }
 
@@ -202,6 +204,10 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 	bought := only(v.requests, func(r *request) bool {
 		if r.isNew {
 			return v.isIn(r.Spec.Queue, queue) && slices.ContainsFunc(steps, func(s *step) bool { return slices.Contains(s.requests, r) })
+		}
+		hasStarted := slices.ContainsFunc(steps, func(s *step) bool { return s.workload == r.workload && len(s.pods) > 0 })
+		if hasStarted && !slices.ContainsFunc(v.pods, func(p *pod) bool { return p.belongsTo(r.workload) && p.waits() }) {
+			return false // Its buyer now pays for the nodes that it uses, which may be others that became free sooner.
 		}
 		return v.isIn(r.Spec.Queue, queue) && !r.Spec.Gang.KeepsWarm() // Such nodes are free for work, or count instead of older ones.
 	})
