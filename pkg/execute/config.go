@@ -89,5 +89,6 @@ func New(c Config) *Executor {
 		drainer:   drainer,
 		conflicts: conflicts,
 		suspender: suspender,
+		nets:      &netWriter{environment: env, ray: ray},
 	}
 }

@@ -44,6 +44,7 @@ type Executor struct {
 	drainer   *workerDrainer
 	conflicts *conflictDetector
 	suspender *suspender
+	nets      *netWriter
 
 	// inherited has the stops of the previous leader, until the first plan is executed.
 	inherited []stop
@@ -90,8 +91,9 @@ func (e *Executor) Execute(ctx context.Context, p *plan.Plan) error {
 		unfinished:   map[types.UID]bool{},
 		uncounted:    e.requests.hasUnconfirmed() || e.launcher.hasOrphanLaunch(),
 	}
-	errs := []error{e.requests.confirm(callCtx)}
-	for _, step := range p.Steps {
+	steps, err := e.nets.secure(callCtx, p)
+	errs := []error{err, e.requests.confirm(callCtx)}
+	for _, step := range steps {
 		if callCtx.Err() != nil {
 			return errors.Join(append(errs, fmt.Errorf("execute plan: %w", callCtx.Err()))...)
 		}

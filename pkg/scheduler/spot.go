@@ -162,7 +162,7 @@ func (sp *spotFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 func (sp *spotFilter) shunFrom(level gang.Resilience, item *queue.Item, roles map[string]spotRole) {
 	sp.shun(item.Pods, noKind)
 	for _, p := range item.Pods {
-		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && item.Gang.FailsIfStopped()) {
+		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && item.Gang.NeedsOnDemandNodes()) {
 			sp.shunned[p] = r.fears()
 		}
 	}

@@ -39,6 +39,7 @@ func (wr *writer) writeSteps(tried []*facts.Outcome, resizes []plan.Step, remove
 func (wr *writer) finish() *plan.Plan {
 	wr.holdExternalNodes()
 	wr.suspendClusters()
+	wr.writeGuesses()
 	explain.SetReasons(wr.snapshot, wr.plan.Steps)
 	wr.warnOwners()
 	wr.unblockDrains()

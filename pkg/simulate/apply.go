@@ -42,7 +42,7 @@ func (e *executor) ApplyWith(p *plan.Plan, apply func(*plan.Plan, plan.Step) err
 	e.skipped = nil
 	e.manager.cache.Remember(p)
 	e.autoscaler.see(p.Unschedulable, e.cluster.Now)
-	var errs []error
+	errs := []error{e.addSafetyNets(p.Guesses)}
 	byPhase := func(a, b plan.Step) int { return cmp.Compare(phaseOf(a), phaseOf(b)) }
 	e.cluster.BeforeRayAutoscaler(func() {
 		for _, step := range slices.SortedStableFunc(slices.Values(p.Steps), byPhase) {

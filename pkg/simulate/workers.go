@@ -17,6 +17,24 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
+// addSafetyNets raises the backoffLimit of the RayJobs that a plan could fail.
+func (e *executor) addSafetyNets(guesses []plan.Guess) error {
+	for _, guess := range guesses {
+		j := store.ByUID[*rayv1.RayJob](e.cluster.Objects, types.UID(guess.Job.UID)).DeepCopy()
+		if j == nil || !guess.NeedsNet {
+			continue
+		}
+		if net := ray.SafetyNetOf(j, nil); !net.IsAvailable() || net.Covers(guess.Kind) {
+			continue
+		}
+		if err := ray.AddSafetyNet(j, guess.Kind); err != nil {
+			return err
+		}
+		e.cluster.Objects.Load(j) // No controller reacts to this, and a new version would change the names of all later objects.
+	}
+	return nil
+}
+
 // resizeWorkerGroup changes the replicas of a worker group as the real executor does.
 func (e *executor) resizeWorkerGroup(s plan.ResizeWorkerGroup) error {
 	rc, g := e.workerGroup(s, s.Cluster, s.WorkerGroupRef)

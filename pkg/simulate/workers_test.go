@@ -71,7 +71,7 @@ func TestSuspendAndResumeRayJob(t *testing.T) {
 	w.PutRayJob(&rayv1.RayJob{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "job", Labels: map[string]string{v1alpha1.QueueLabel: "q"},
 			Annotations: map[string]string{v1alpha1.SuspensionAnnotation: string(snapshot.SuspendedUntilAdmitted)}},
-		Spec: rayv1.RayJobSpec{Suspend: true, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec},
+		Spec: rayv1.RayJobSpec{Suspend: true, ShutdownAfterJobFinishes: true, RayClusterSpec: &spec, BackoffLimit: new(int32(1))},
 	})
 	only := func() *snapshot.Gang {
 		t.Helper()

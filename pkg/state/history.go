@@ -40,6 +40,11 @@ func (h *history) BackOffStart(gang snapshot.GangID, until time.Time, failure sn
 	h.changeGang(gang, func(r *memory.Gang) { r.StartBackoff = memory.StartBackoff{Until: until, Failure: failure} })
 }
 
+// RecordRefusedNet keeps capmgr from guessing about a RayJob until a time, because the API server has refused its safety net.
+func (h *history) RecordRefusedNet(job snapshot.GangID, until time.Time, why string) {
+	h.changeGang(job, func(r *memory.Gang) { r.NetRefusal = memory.NetRefusal{Until: until, Message: why} })
+}
+
 // RecordResume records that capmgr resumed a suspended gang.
 func (h *history) RecordResume(gang snapshot.GangID, at time.Time) {
 	h.changeGang(gang, func(r *memory.Gang) { r.ResumedAt = at })

@@ -119,6 +119,7 @@ func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, membe
 		v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) == v1alpha1.AdmissionSuspendUntilAdmitted
 	g.Ray.SuspendedByCapmgr = j.Spec.Suspend && (isSuspendedByCapmgr(j) || createdSuspended)
 	g.Ray.SuspendedFor = suspendedFor(g, j)
+	g.Ray.Net = ray.SafetyNetOf(j, settings.Annotations)
 	setUndoneSuspension(g, j)
 	switch {
 	case isSuspendable(j):

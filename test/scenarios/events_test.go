@@ -129,7 +129,7 @@ var events = map[string]struct {
 	"complete": {1, "KIND/NAME: a workload of any kind succeeds, and its pods go away", complete},
 	"finish":   {1, "pod/NAME: it succeeds", finish},
 	"succeed":  {1, "rayjob/NAME: its job succeeds", endRayJob(false)},
-	"fail":     {1, "rayjob/NAME: its job fails, and KubeRay retries it on a new RayCluster", endRayJob(true)},
+	"fail":     {1, "rayjob/NAME: its job fails, and KubeRay retries it if its backoffLimit allows that", endRayJob(true)},
 	"submit-jobs": {0, ": from now on, KubeRay submits the job of a RayJob as soon as all pods of its cluster run",
 		submitJobs},
 	"end-job": {2, "rayjob/NAME Complete|Failed: its job ends for good, and KubeRay leaves its RayCluster in place",

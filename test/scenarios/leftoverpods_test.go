@@ -18,7 +18,7 @@ nodes:
 queues:
 - {name: team}
 rayJobs:
-- {name: train, queue: team, workers: [{name: gpu, replicas: 2, cpu: 1, memory: 1Gi, gpus: 1}]}
+- {name: train, backoffLimit: 1, queue: team, workers: [{name: gpu, replicas: 2, cpu: 1, memory: 1Gi, gpus: 1}]}
 `
 
 // The pods of a RayJob's previous attempt have gangs of their own, but users must see only the RayJob.

@@ -253,6 +253,8 @@ type rayClusterSpec struct {
 	Suspend     bool              `json:"suspend,omitempty"`
 	Head        *podRequests      `json:"head,omitempty"` // 1 CPU and 2Gi by default
 	Workers     []workerGroupSpec `json:"workers,omitempty"`
+
+	BackoffLimit *int32 `json:"backoffLimit,omitempty"` // of a RayJob
 }
 
 type podRequests struct {
@@ -323,7 +325,7 @@ func (f rayClusterSpec) job() *rayv1.RayJob {
 	rc := f.cluster()
 	return &rayv1.RayJob{
 		ObjectMeta: rc.ObjectMeta, Spec: rayv1.RayJobSpec{
-			RayClusterSpec: &rc.Spec, ShutdownAfterJobFinishes: true, SubmissionMode: rayv1.HTTPMode,
+			RayClusterSpec: &rc.Spec, ShutdownAfterJobFinishes: true, SubmissionMode: rayv1.HTTPMode, BackoffLimit: f.BackoffLimit,
 		},
 	}
 }

@@ -26,7 +26,7 @@ const threeWorkers = "workers: [{name: gpu, replicas: 3, min: 3, max: 3, cpu: 2,
 
 // threeGPUs has workloads that fill such a limit.
 var threeGPUs = map[string]string{
-	"RayJob":      "rayJobs: [{name: work, queue: team, " + threeWorkers + "}]",
+	"RayJob":      "rayJobs: [{name: work, backoffLimit: 1, queue: team, " + threeWorkers + "}]",
 	"RayService":  "rayServices: [{name: work, queue: team, priority: inference, " + threeWorkers + "}]",
 	"Deployment":  "deployments: [{name: work, queue: team, priority: train, replicas: 3, cpu: 2, gpus: 1}]",
 	"StatefulSet": "statefulSets: [{name: work, queue: team, priority: train, replicas: 3, cpu: 2, gpus: 1}]",

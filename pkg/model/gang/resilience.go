@@ -43,7 +43,7 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 		return Unsaved
 	case isRay && grp == &i.Groups[0] && grp.Workers == nil:
 		return Head
-	case i.FailsIfStopped():
+	case i.NeedsOnDemandNodes():
 		return Unrecoverable
 	case isRay && isElastic && !grp.NotElastic, i.IsSpareForSpot:
 		return Replaceable

@@ -20,6 +20,8 @@ type Plan struct {
 	Now time.Time `json:"-"`
 	// Steps are in the order in which they are carried out.
 	Steps []Step `json:"-"`
+	// Guesses has the RayJobs that the steps could fail.
+	Guesses []Guess `json:"-"`
 	// Statuses are sorted by gang ID. An unchanged status may be the same pointer as in the previous plan.
 	Statuses []*Status `json:"statuses"`
 	// Queues are sorted by name.

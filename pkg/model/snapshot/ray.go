@@ -7,6 +7,7 @@ type RayWorkload struct {
 	Cluster ObjectRef  // Cluster is the RayCluster that has the gang's worker groups. It is zero while there is none.
 	Status  *RayStatus // Status is what the Ray head reports. It is nil if the head is not queried.
 	Program RayProgram
+	Net     SafetyNet // Net is zero unless the gang runs a RayJob.
 
 	// UnmanagedPods counts the Ray pods that wait for kube-scheduler, because no webhook assigned them to capmgr. They become Members
 	// when they have a node.

@@ -46,6 +46,8 @@ type RayWork struct {
 	Unit string
 	// IsInLargestGroup is true if the worker has a bundle of the placement group that spans the most workers.
 	IsInLargestGroup bool
+	// EarlierLosses counts how often capmgr took busy workers from the job before this one started. It may be repeating their tasks.
+	EarlierLosses int
 	// HasLastReplica is true if a Serve deployment has no running replica outside the worker and its unit.
 	HasLastReplica bool
 }

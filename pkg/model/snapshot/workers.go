@@ -24,6 +24,9 @@ type WorkerGroup struct {
 	DesiredReplicas int // DesiredReplicas is what the user asked for. Replicas may be lower.
 	UserMaxReplicas int // UserMaxReplicas is the maxReplicas that the user set. MaxReplicas may be lower.
 
+	// HasDeclaredMinimum is true if the annotation capmgr.io/min-replicas names the group.
+	HasDeclaredMinimum bool
+
 	// KeepsMaxReplicas is true if capmgr neither lowers maxReplicas nor sets the scale gate, because a GitOps tool would undo that.
 	KeepsMaxReplicas bool
 

@@ -39,7 +39,7 @@ func addRisks(o *facts.Outcome, g *gang.Info, s *plan.Status) {
 // asked for the first time is not worth a remark.
 func reliesOnManifest(g *gang.Info) bool {
 	program, status := &g.Ray.Program, g.Ray.Status
-	isKnown := program.IsReported || program.ToleratesLoss || program.IsFragile
+	isKnown := program.IsReported || program.ToleratesLoss || program.IsFragile || !g.AllowsGuesses()
 	isAboutToBeAsked := status != nil && !status.Fresh && status.Error == ""
 	if isKnown || isAboutToBeAsked || g.NonPreemptible {
 		return false

@@ -18,6 +18,7 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	if s.Reason == plan.Running || s.Reason == plan.WaitingForNodes {
 		x.addSpotChoice(o, &s)
 	}
+	addSafetyNet(g, &s)
 	if len(g.Running) > 0 && o.Eviction == nil {
 		x.addBlockedDrain(o, &s)
 		x.addIdlePolicy(g, &s)

@@ -74,12 +74,15 @@ func ranksOf(v *Victim) cost {
 	c := cost{state: active, priority: int64(g.Priority), activity: activityOf(v)}
 	if v.stopsProgram() {
 		c[harm], c[stoppedGangs], c[restarts] = stops, 1, int64(g.Restarts)
+	} else {
+		c[restarts] = int64(v.Pods[0].RayWork.EarlierLosses)
 	}
+	isUnsafeGuess := !g.AllowsGuesses() && c[activity] != runsNothing
 	wasRestartedOften := g.Restarts >= maxRestarts && c[activity] != runsNothing
 	switch {
 	case g.IsAbandoned(), g.GivesWay():
 		c[state], c[priority] = finished, math.MinInt64
-	case v.stopsProgram() && g.FailsIfStopped():
+	case (v.stopsProgram() || isUnsafeGuess) && g.FailsIfStopped():
 		c[harm] = fails
 	case v.stopsProgram() && (g.LacksQuota || wasRestartedOften):
 		c[harm] = lastResort

@@ -42,7 +42,8 @@ func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *V
 	if c.Victims.blocked(pods) {
 		return nil
 	}
-	isResumable := g.RunsRayJob() && !g.Ray.NeedsAllPodsToStart && g.Ray.Suspendable.UID != ""
+	mayStartShort := g.Ray.NeedsAllPodsToStart && g.AllowsGuesses()
+	isResumable := g.RunsRayJob() && !mayStartShort && g.Ray.Suspendable.UID != ""
 	if isResumable && len(pods) > 0 && g.FailsWithout(pods) {
 		return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)
 	}

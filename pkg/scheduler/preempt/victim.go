@@ -55,10 +55,12 @@ func partsOf(g *gang.Info) (victims []*Victim) {
 			replicas = append(replicas, newVictim(g, pods, false))
 		}
 		// The minimum is kept by task priority, then by the lowest index, because worker 0 often coordinates the others.
-		// Among pods without an index, those that cannot leave alone are kept, then those that work, and of those the oldest.
+		// Among pods without an index, those that cannot leave alone are kept, then those that work, then those that may be repeating
+		// lost tasks, and then the oldest.
 		slices.SortStableFunc(replicas, func(a, b *Victim) int {
 			return cmp.Or(cmp.Compare(b.Pods[0].TaskPriority, a.Pods[0].TaskPriority),
-				cmp.Compare(a.Pods[0].Rank, b.Pods[0].Rank), compareTies(a, b), cmp.Compare(b.cost[activity], a.cost[activity]), a.Started.Compare(b.Started))
+				cmp.Compare(a.Pods[0].Rank, b.Pods[0].Rank), compareTies(a, b), cmp.Compare(b.cost[activity], a.cost[activity]),
+				cmp.Compare(b.cost[restarts], a.cost[restarts]), a.Started.Compare(b.Started))
 		})
 		kept := 0
 		for _, v := range replicas {

@@ -8,6 +8,7 @@ import (
 	batchv1 "k8s.io/api/batch/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"github.com/capmgr/capmgr/pkg/simulate/kuberay"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
@@ -50,9 +51,7 @@ func (c *kubeRayOperator) reconcileJob(j *rayv1.RayJob) {
 	case j.Spec.Suspend && j.Status.RayClusterName != "":
 		j = j.DeepCopy()
 		j.Status.JobDeploymentStatus = rayv1.JobDeploymentStatusSuspended
-		for _, submitter := range store.Owned[*batchv1.Job](c.api.Objects, j.UID) {
-			c.api.Delete(submitter)
-		}
+		c.deleteSubmitter(j)
 		if err := c.shutDown(j); err == nil {
 			c.api.Put(j)
 		}
@@ -62,6 +61,12 @@ func (c *kubeRayOperator) reconcileJob(j *rayv1.RayJob) {
 		j.Status.StartTime, j.Status.JobDeploymentStatus = new(metav1.NewTime(c.api.Now)), rayv1.JobDeploymentStatusInitializing
 		c.api.Put(j)
 		c.createCluster(j, j.Status.RayClusterName, j.Spec.RayClusterSpec)
+	}
+}
+
+func (c *kubeRayOperator) deleteSubmitter(j *rayv1.RayJob) {
+	for _, submitter := range store.Owned[*batchv1.Job](c.api.Objects, j.UID) {
+		c.api.Delete(submitter)
 	}
 }
 
@@ -104,7 +109,7 @@ func (c *kubeRayOperator) shutDown(j *rayv1.RayJob) error {
 	return err
 }
 
-// EndRayJob ends the job that a RayJob runs. KubeRay retries a failed job on a new RayCluster.
+// EndRayJob ends the job that a RayJob runs. KubeRay retries a failed job on a new RayCluster, as often as its backoffLimit says.
 func (c *Cluster) EndRayJob(namespace, name string, failed bool) error {
 	j, err := Lookup[*rayv1.RayJob](c.APIServer, namespace, name)
 	if err != nil {
@@ -112,10 +117,12 @@ func (c *Cluster) EndRayJob(namespace, name string, failed bool) error {
 	}
 	j = j.DeepCopy()
 	j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatusComplete, &metav1.Time{Time: c.Now}
-	if failed {
-		j.Status.JobDeploymentStatus, j.Status.EndTime = rayv1.JobDeploymentStatusRetrying, nil
+	isRetried := failed && kuberay.FailJob(j, rayv1.AppFailed)
+	if isRetried {
+		j.Status.EndTime = nil
+		c.kubeRay.deleteSubmitter(j)
 	}
-	if failed || j.Spec.ShutdownAfterJobFinishes {
+	if isRetried || j.Spec.ShutdownAfterJobFinishes {
 		if err := c.kubeRay.shutDown(j); err != nil {
 			return err
 		}

@@ -79,6 +79,9 @@ type Gang struct {
 	StartsWithGroup bool `json:"startsWithGroup,omitempty"`
 	// HeldUpSince is the field of the same name in snapshot.Deadline.
 	HeldUpSince time.Time `json:"heldUpSince,omitzero"`
+	// WorkerLosses has the last times at which capmgr took busy workers from this attempt of a RayJob, the oldest first.
+	WorkerLosses []time.Time `json:"workerLosses,omitempty"`
+	NetRefusal   NetRefusal  `json:"netRefusal,omitzero"`
 
 	StartBackoff StartBackoff `json:"startBackoff,omitzero"`
 	FalseStarts  falseStarts  `json:"falseStarts,omitzero"`

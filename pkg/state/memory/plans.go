@@ -18,6 +18,7 @@ func (m *Memory) Remember(p *plan.Plan, decided func(snapshot.GangID) *snapshot.
 	m.setReserved(p.ReservedFor())
 	m.recordFailedStarts(p, decided)
 	m.recordTransits(p, decided)
+	m.recordWorkerLosses(p)
 	for _, workload := range p.TakenLosses {
 		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = true })
 		delete(m.Vacancies, workload)

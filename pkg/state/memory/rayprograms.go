@@ -33,6 +33,8 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	}
 	r.setHeldUp(g, now, isBefore)
 	r.startWithGroup(g, isBefore)
+	r.ruleOutGuesses(g, isBefore)
+	r.setEarlierLosses(g)
 }
 
 // forgetDependencies is for a program that tolerates the loss of workers. It needs at most one in each group.

@@ -51,7 +51,7 @@ func Groups(rc *rayv1.RayCluster, requests func(*corev1.Pod) snapshot.Resources)
 		if w := workers[i]; w != nil {
 			least := w.MinReplicas
 			if n, ok := override[name]; ok {
-				least = min(n, w.DesiredReplicas)
+				least, w.HasDeclaredMinimum = min(n, w.DesiredReplicas), true
 			} else if least == 0 && !autoscaled(&rc.Spec) {
 				least = w.DesiredReplicas
 			}

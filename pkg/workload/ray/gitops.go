@@ -18,6 +18,8 @@ var gitOpsTools = map[string]string{
 	"helm-controller":               "Flux",
 }
 
+const argoTrackingAnnotation = "argocd.argoproj.io/tracking-id"
+
 // GitOpsFields returns the managed fields of GitOps tools. These are the only ones that a decision needs.
 func GitOpsFields(o metav1.Object) (entries []metav1.ManagedFieldsEntry) {
 	for _, entry := range o.GetManagedFields() {
@@ -40,21 +42,26 @@ func keepsMaxReplicas(rc metav1.Object) bool {
 // SuspendOwner returns the GitOps tool that has written the current value of the suspend field, or "" if there is none.
 func SuspendOwner(o metav1.Object) string { return ownerOf(o, "suspend") }
 
-// ownerOf returns the GitOps tool that manages a field of the spec. In a RayService, capmgr writes only to rayClusterConfig.
+// ownerOf returns the GitOps tool that manages a field of the spec.
 func ownerOf(o metav1.Object, field string) string {
 	for _, entry := range GitOpsFields(o) {
-		var fields struct {
-			Spec map[string]map[string]any `json:"f:spec"`
-		}
-		if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
-			continue
-		}
-		ofCluster, isService := fields.Spec["f:rayClusterConfig"]
-		if ofCluster["f:"+field] != nil || !isService && fields.Spec["f:"+field] != nil {
+		if manages(entry, field) {
 			return gitOpsTools[entry.Manager]
 		}
 	}
 	return ""
+}
+
+// manages reports whether an entry has a field of the spec. In a RayService, capmgr writes only to rayClusterConfig.
+func manages(entry metav1.ManagedFieldsEntry, field string) bool {
+	var fields struct {
+		Spec map[string]map[string]any `json:"f:spec"`
+	}
+	if entry.FieldsV1 == nil || json.Unmarshal(entry.FieldsV1.GetRawBytes(), &fields) != nil {
+		return false
+	}
+	ofCluster, isService := fields.Spec["f:rayClusterConfig"]
+	return ofCluster["f:"+field] != nil || !isService && fields.Spec["f:"+field] != nil
 }
 
 // UndoesSuspensions reports whether a GitOps tool owned the suspend field before the last suspension, and has taken it back. A line that is

@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
-// Risks warns about a RayJob that may fail because it has to wait or is preempted.
+// Risks warns about a RayJob that may fail because it has to wait or is preempted, or that has no safety net.
 func Risks(o runtime.Object) (warnings []string) {
 	j, isRayJob := o.(*rayv1.RayJob)
 	if !isRayJob {
@@ -16,6 +16,11 @@ func Risks(o runtime.Object) (warnings []string) {
 	obstacle := SuspensionObstacle(j)
 	if obstacle != "" {
 		warnings = append(warnings, "a preemption would fail this RayJob, which capmgr cannot suspend: "+obstacle)
+	}
+	dependsOnNet := len(j.Spec.ClusterSelector) == 0 && j.Annotations[v1alpha1.ToleratesWorkerLossAnnotation] != "true"
+	if net := SafetyNetOf(j, j.Annotations); net.Obstacle != "" && dependsOnNet {
+		warnings = append(warnings, "this RayJob gets all its workers or none, and stays off Spot nodes, "+
+			"because capmgr cannot run it again after a failure: "+net.Obstacle)
 	}
 	keepsPods := v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) == v1alpha1.AdmissionImmediate
 	if field, _ := DeadlineOf(j); field != "" && (obstacle != "" || keepsPods) {

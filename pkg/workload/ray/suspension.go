@@ -58,7 +58,7 @@ func deletesNothing(p *rayv1.DeletionPolicy) bool {
 // isResetByArgoCD reports whether Argo CD applies a manifest that spells out the default. The object itself does not show that, because
 // KubeRay drops the field when it adds its finalizer.
 func isResetByArgoCD(j *rayv1.RayJob) bool {
-	isTracked := j.Annotations["argocd.argoproj.io/tracking-id"] != "" || j.Labels["app.kubernetes.io/instance"] != ""
+	isTracked := j.Annotations[argoTrackingAnnotation] != "" || j.Labels["app.kubernetes.io/instance"] != ""
 	return isTracked && strings.Contains(j.Annotations[corev1.LastAppliedConfigAnnotation], `"shutdownAfterJobFinishes":false`)
 }
 

@@ -57,7 +57,7 @@ var released = []struct {
 	ownership bool
 }{
 	{rayv1.GroupVersion.WithKind("RayCluster"), undoRayCluster, removeConditions, true},
-	{rayv1.GroupVersion.WithKind("RayJob"), undoSuspension, nil, true},
+	{rayv1.GroupVersion.WithKind("RayJob"), undoRayJob, nil, true},
 	{rayv1.GroupVersion.WithKind("RayService"), undoSuspension, removeConditions, true},
 	{batchv1.SchemeGroupVersion.WithKind("Job"), removeAnnotations, nil, true},
 	{schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), nil, removeConditions, false},
@@ -222,6 +222,19 @@ func undoSuspension(u *unstructured.Unstructured) (undone []string, err error) {
 		undone = append(undone, "shutdownAfterJobFinishes")
 	}
 	return append(undone, removeKeys(u, marks.WorkloadAnnotations())...), nil
+}
+
+// undoRayJob restores the backoffLimit of a RayJob, unless somebody else has changed it since, and resumes the job.
+func undoRayJob(u *unstructured.Unstructured) (undone []string, err error) {
+	current, _, _ := unstructured.NestedInt64(u.Object, "spec", "backoffLimit")
+	if raised, isRaised := ray.ReadRaisedLimit(u.GetAnnotations()); isRaised && current == int64(raised.To) {
+		if err := unstructured.SetNestedField(u.Object, int64(raised.From), "spec", "backoffLimit"); err != nil {
+			return nil, err
+		}
+		undone = append(undone, fmt.Sprintf("backoffLimit from %d to %d", raised.To, raised.From))
+	}
+	others, err := undoSuspension(u)
+	return append(undone, others...), err
 }
 
 // undoRayCluster restores the worker groups of a RayCluster, and resumes it.

@@ -1,0 +1,42 @@
+package snapshot
+
+// Guess is something that capmgr does to a RayJob without knowing whether its program survives it.
+type Guess string
+
+// These are the guesses. They are stored in an annotation of the RayJob.
+const (
+	ShortStart  Guess = "short-start"  // The job starts with fewer workers than its replicas.
+	SpotNode    Guess = "spot-node"    // One of its pods is bound to a Spot node.
+	TakenWorker Guess = "taken-worker" // It loses a busy worker, and is not suspended.
+)
+
+// SafetyNet is the one retry that capmgr adds to the backoffLimit of a RayJob before its first guess. With the zero value, there has been
+// no guess, and the retry can be added.
+type SafetyNet struct {
+	// Guess is what the retry was added for. It is empty if the job has no such retry, and has not used one.
+	Guess Guess
+	// IsUsed is true if the job has failed after a guess, and KubeRay has run it again.
+	IsUsed bool
+	// Obstacle says why capmgr cannot add the retry, and what to change.
+	Obstacle string
+}
+
+// IsAvailable reports whether the job would run again after a wrong guess.
+func (n SafetyNet) IsAvailable() bool { return !n.IsUsed && n.Obstacle == "" }
+
+// Covers reports whether a guess needs no write to the job. The loss of a worker is recorded even if the retry is already there, because
+// it is the most likely cause of a failure.
+func (n SafetyNet) Covers(guess Guess) bool {
+	return n.Guess == guess || (n.Guess != "" && guess != TakenWorker)
+}
+
+// AllowsGuesses reports whether capmgr may assume that the gang's program copes with fewer workers. Otherwise, it gets all or none.
+func (g *Gang) AllowsGuesses() bool {
+	return g.Ray.Net.IsAvailable() || g.Ray.Program.ToleratesLoss || g.End != nil
+}
+
+// MayBeBusy reports whether a member is not known to be an idle Ray node.
+func (g *Gang) MayBeBusy(p *Pod) bool { return !g.RayAnswers() || !p.IsIdleRayNode() }
+
+// NeedsOnDemandNodes reports whether an interruption could fail the gang's RayJob for good.
+func (g *Gang) NeedsOnDemandNodes() bool { return g.FailsIfStopped() || !g.AllowsGuesses() }

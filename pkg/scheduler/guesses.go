@@ -1,0 +1,66 @@
+package scheduler
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// writeGuesses lists the RayJobs that the plan could fail, so that they get their safety net first. It reads the finished steps, and so
+// covers every part of the decision, whatever its reason for the step.
+func (wr *writer) writeGuesses() {
+	suspended := map[snapshot.ObjectRef]bool{}
+	for _, step := range wr.plan.Steps {
+		if s, ok := step.(plan.Suspend); ok {
+			suspended[s.Gang] = true
+		}
+	}
+	for _, step := range wr.plan.Steps {
+		job := plan.GangChangedBy(step)
+		if job.Kind != "RayJob" || suspended[job] {
+			continue
+		}
+		g := wr.snapshot.Gang(job.GangID())
+		kind := wr.guessIn(step, g)
+		if kind == "" || !g.RunsRayJob() || g.Finishing {
+			continue
+		}
+		guess := plan.Guess{Job: job, Kind: kind, NeedsNet: g.Ray.Net.IsAvailable() && !g.Ray.Net.Covers(kind)}
+		if !slices.Contains(wr.plan.Guesses, guess) {
+			wr.plan.Guesses = append(wr.plan.Guesses, guess)
+		}
+	}
+}
+
+// guessIn returns what a step assumes about the program of a RayJob, or "" if it assumes nothing.
+func (wr *writer) guessIn(step plan.Step, g *snapshot.Gang) snapshot.Guess {
+	isStarting := g.Ray.NeedsAllPodsToStart
+	isBusy := func(pod plan.PodRef) bool {
+		return !isStarting && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.UID == pod.UID && g.MayBeBusy(p) })
+	}
+	switch s := step.(type) {
+	case plan.Bind:
+		if slices.ContainsFunc(s.Assignments, func(a plan.Assignment) bool { return wr.snapshot.IsSpot(wr.snapshot.Node(a.Node)) }) {
+			return snapshot.SpotNode
+		}
+	case plan.Evict:
+		if slices.ContainsFunc(s.Pods, isBusy) {
+			return snapshot.TakenWorker
+		}
+	case plan.ResizeWorkerGroup:
+		if isStarting && s.To < s.DesiredReplicas {
+			return snapshot.ShortStart
+		}
+		// If the user has lowered the replicas, the loss of these workers is not capmgr's choice.
+		isUsersChoice := s.To >= s.DesiredReplicas && !g.Ray.Opportunistic
+		if !isUsersChoice && slices.ContainsFunc(s.RemovedWorkers, func(w plan.RemovedWorker) bool { return w.Bound && isBusy(w.PodRef) }) {
+			return snapshot.TakenWorker
+		}
+	case plan.SetMaxReplicas:
+		if isStarting && s.To < g.Group(s.Name).Workers.DesiredReplicas {
+			return snapshot.ShortStart
+		}
+	}
+	return ""
+}
