@@ -300,8 +300,9 @@ func (t *observed) finish() {
 	s := t.forecast.World.Snapshot()
 	var total snapshot.Dollars
 	isDeclared, tariff, commitments := true, billing.NewTariff(s), limits.NewCommitments(s, nil)
-	for id := range t.gangs {
+	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
 		if g := s.Gang(id); g != nil {
+			t.addShortStart(g)
 			for _, p := range g.Members {
 				t.out.HourlyCost += v1alpha1.Dollars(tariff.HourlyCharge(p))
 			}
@@ -311,5 +312,19 @@ func (t *observed) finish() {
 	if isDeclared {
 		const cent = v1alpha1.Dollar / 100
 		t.out.TotalCost = (v1alpha1.Dollars(total) + cent/2) / cent * cent
+	}
+}
+
+// addShortStart notes if capmgr has lowered the size of a gang's worker groups. Workers whose nodes are still booting are not missing.
+func (t *observed) addShortStart(g *snapshot.Gang) {
+	start := trial.ShortStart{Workload: cmp.Or(g.RootOwner, g.Ref()).String()}
+	for _, grp := range g.Groups {
+		if w := grp.Workers; w != nil {
+			start.Workers += min(w.AskedReplicas(), w.DesiredReplicas) * w.Hosts
+			start.DesiredWorkers += w.DesiredReplicas * w.Hosts
+		}
+	}
+	if start.Workers < start.DesiredWorkers {
+		t.out.ShortStarts = append(t.out.ShortStarts, start)
 	}
 }

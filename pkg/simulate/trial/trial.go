@@ -36,6 +36,9 @@ type Trial struct {
 	// LookedUntil is set if the simulation was cut off before the start. It is the time that the simulation had reached.
 	LookedUntil time.Time `json:"lookedUntil,omitzero"`
 
+	// ShortStarts has the Ray workloads that would start with fewer workers than their replicas.
+	ShortStarts []ShortStart `json:"shortStarts,omitempty"`
+
 	// Stops has the workloads that would lose pods to it, and Launches the nodes that would be bought for it.
 	Stops    []Stopped  `json:"stops,omitempty"`
 	Launches []NewNodes `json:"launches,omitempty"`
@@ -83,6 +86,13 @@ func (w Workload) Equal(other Workload) bool {
 		w.Message.Equal(other.Message) && w.Advice.Equal(other.Advice)
 }
 
+// ShortStart says with how many of its workers a workload would start.
+type ShortStart struct {
+	Workload       string `json:"workload"`
+	Workers        int    `json:"workers"`
+	DesiredWorkers int    `json:"desiredWorkers"`
+}
+
 // Stopped is a workload that would lose pods.
 type Stopped struct {
 	Workload message.Text `json:"workload"`
@@ -123,6 +133,9 @@ func (t *Trial) Fprint(out io.Writer) {
 			line("", "%s.", w.Advice)
 		}
 		line("Queue", "%s", w.queueText())
+	}
+	for _, s := range t.ShortStarts {
+		line("Starts", "%s with only %d of %d workers", s.Workload, s.Workers, s.DesiredWorkers)
 	}
 	for _, s := range t.Stops {
 		if s.Whole {
