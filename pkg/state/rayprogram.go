@@ -33,7 +33,6 @@ func setRayProgram(g *snapshot.Gang, head *rayHead) {
 		if p.RayNode != nil {
 			w := work[p.RayNode.ID]
 			p.RayWork = snapshot.RayWork{IsFragile: w.Fragile || fragileUnits[w.Unit], Unit: w.Unit}
-			_, p.RayWork.IsInLargestGroup = slices.BinarySearch(report.LargestGroup, p.Name)
 			program.IsFragile, program.Serves = program.IsFragile || w.Fragile, program.Serves || w.Serves
 		}
 	}

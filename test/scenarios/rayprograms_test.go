@@ -56,11 +56,7 @@ func (s *scenario) runProgram(rc *rayv1.RayCluster, a activity, report *demand.S
 		}
 		for _, n := range workers[:a.bundles] {
 			n.Work.Unit = workers[0].Pod
-			if a.bundles > 1 && !a.hasNoGroups && len(report.LargestGroup) < a.bundles {
-				report.LargestGroup = append(report.LargestGroup, n.Pod)
-			}
 		}
-		slices.Sort(report.LargestGroup)
 		workers = workers[a.bundles:]
 	}
 	for _, n := range workers {

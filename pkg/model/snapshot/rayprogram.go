@@ -44,8 +44,6 @@ type RayWork struct {
 	IsFragile bool
 	// Unit is the same for the workers of a gang that depend on each other. It is empty if the worker depends on no other.
 	Unit string
-	// IsInLargestGroup is true if the worker has a bundle of the placement group that spans the most workers.
-	IsInLargestGroup bool
 	// EarlierLosses counts how often capmgr took busy workers from the job before this one started. It may be repeating their tasks.
 	EarlierLosses int
 	// HasLastReplica is true if a Serve deployment has no running replica outside the worker and its unit.

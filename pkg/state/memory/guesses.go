@@ -29,8 +29,7 @@ func (r *Gang) ruleOutGuesses(g *snapshot.Gang, isBefore func(time.Time) bool) {
 	if g.AllowsGuesses() || g.FailsIfStopped() {
 		return
 	}
-	followsDemand := g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay || g.Ray.Opportunistic
-	needsIdleWorkers := g.Ray.NeedsAllPodsToStart || (g.Ray.Net.IsUsed && !followsDemand)
+	needsIdleWorkers := g.Ray.NeedsAllPodsToStart || (g.Ray.Net.IsUsed && !followsDemand(g))
 	for _, p := range g.RunningWorkers() {
 		isBusy := !g.Ray.NeedsAllPodsToStart && g.MayBeBusy(p)
 		if isBusy || (needsIdleWorkers && !g.Group(p.Group).Workers.HasDeclaredMinimum) {

@@ -29,7 +29,7 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	} else {
 		r.setFragile(g, r.keepLastAnswer(g))
 		r.setAwaitedGroup(g, now, isBefore)
-		r.notePlacedGroup(g)
+		r.noteWorkers(g)
 	}
 	r.setHeldUp(g, now, isBefore)
 	r.startWithGroup(g, isBefore)
@@ -89,15 +89,15 @@ func (r *Gang) setAwaitedGroup(g *snapshot.Gang, now time.Time, isBefore func(ti
 	}
 }
 
-// notePlacedGroup remembers how many workers the running training of a RayJob takes. The numbers only grow, because a job loses its workers
-// one by one when it is stopped.
-func (r *Gang) notePlacedGroup(g *snapshot.Gang) {
-	if !g.RunsRayJob() || !r.IsFragile {
+// noteWorkers remembers how many workers a fragile RayJob has, so that it is resumed with as many. Those that come and go with the demand
+// count only if they are fragile. The numbers only grow, because a job loses its workers one by one when it is stopped.
+func (r *Gang) noteWorkers(g *snapshot.Gang) {
+	if !g.RunsRayJob() || !r.IsFragile || !slices.ContainsFunc(g.Members, (*snapshot.Pod).IsFragile) {
 		return
 	}
 	pods := map[string]int{}
 	for _, p := range g.RunningWorkers() {
-		if p.RayWork.IsInLargestGroup && p.IsFragile() {
+		if p.IsFragile() || !followsDemand(g) {
 			pods[p.Group]++
 		}
 	}
@@ -111,6 +111,11 @@ func (r *Gang) notePlacedGroup(g *snapshot.Gang) {
 	if gain > 0 {
 		r.NeededReplicas = needed
 	}
+}
+
+// followsDemand reports whether the number of a gang's workers depends on what its program asks for.
+func followsDemand(g *snapshot.Gang) bool {
+	return g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay || g.Ray.Opportunistic
 }
 
 // firstBatches returns the size to which each worker group has to grow before any waiting work can start, or nil if no group has one.

@@ -30,8 +30,6 @@ type State struct {
 
 	// PendingWork describes the actors that have no node yet, which is what new workers will run. It has no Unit.
 	PendingWork Work `json:",omitzero"`
-	// LargestGroup has the pods of the placement group that spans the most workers. It is empty if none spans several.
-	LargestGroup []string `json:",omitempty"`
 
 	// ActorsUnknown is true if the list of actors was too large, late or malformed. The Work of the nodes is then based on the last
 	// usable list, if there was one.

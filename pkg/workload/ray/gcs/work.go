@@ -1,9 +1,7 @@
 package gcs
 
 import (
-	"cmp"
 	"encoding/hex"
-	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -28,7 +26,7 @@ func placementGroupsByNode(reply *autoscalerpb.GetClusterStatusReply) map[string
 
 // setWork sets the Work of all workers. The head is left out, because it would connect programs that have nothing else in common.
 func setWork(state *demand.State, groups map[string][]string, actors actorSummary) {
-	units, podsOf := unitFinder{firstWith: map[string]int{}}, map[string][]string{}
+	units := unitFinder{firstWith: map[string]int{}}
 	seen := map[string]bool{} // A malformed answer could multiply the effort by repeating a node.
 	for k := range state.Nodes {
 		units.parent = append(units.parent, k)
@@ -44,7 +42,6 @@ func setWork(state *demand.State, groups map[string][]string, actors actorSummar
 		n.Work.Serves = actors.servingNodes.Has(n.ID) || actors.servingGroups.HasAny(groups[n.ID]...)
 		for _, group := range groups[n.ID] {
 			units.join(k, "group "+group)
-			podsOf[group] = append(podsOf[group], n.Pod)
 		}
 		for job := range actors.fragileJobs[n.ID] {
 			n.Work.Fragile = true
@@ -57,21 +54,9 @@ func setWork(state *demand.State, groups map[string][]string, actors actorSummar
 			first.Work.Unit, state.Nodes[k].Work.Unit = first.Pod, first.Pod
 		}
 	}
-	state.LargestGroup = largestGroup(podsOf)
 	if state.Waiting() {
 		state.PendingWork = actors.pending
 	}
-}
-
-// largestGroup returns the longest list of several pods. Names break ties, so that equal answers give equal results.
-func largestGroup(podsOf map[string][]string) (largest []string) {
-	for _, pods := range podsOf {
-		slices.Sort(pods)
-		if len(pods) > 1 && cmp.Or(len(pods)-len(largest), slices.Compare(largest, pods)) > 0 {
-			largest = pods
-		}
-	}
-	return largest
 }
 
 // unitFinder is a union-find structure over the indexes of nodes. The root of a set is its lowest index.

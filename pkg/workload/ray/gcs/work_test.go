@@ -162,12 +162,3 @@ func TestVersion(t *testing.T) {
 		}
 	}
 }
-
-func TestLargestGroup(t *testing.T) {
-	for groups, want := range map[string]string{"a b": "", "ha": "", "bc ac": "ac", "ab abc": "abc"} {
-		_, poll := startBusyCluster(t, strings.Fields(groups)...)
-		if got := strings.Join(poll().LargestGroup, ""); got != want {
-			t.Errorf("with the groups %s: got %q, want %q", groups, got, want)
-		}
-	}
-}
