@@ -22,6 +22,7 @@ func setRayProgram(g *snapshot.Gang, head *rayHead) {
 	}
 	program.IsReported = head.status.Known() && !report.ActorsUnknown
 	program.AwaitsFragileWorkers, program.Serves = report.PendingWork.Fragile, report.PendingWork.Serves
+	program.HasOnlyHelpers = hasOnlyHelpers(report)
 	work, fragileUnits := map[string]demand.Work{}, map[string]bool{}
 	for _, n := range report.Nodes {
 		work[n.ID] = n.Work
@@ -37,6 +38,15 @@ func setRayProgram(g *snapshot.Gang, head *rayHead) {
 		}
 	}
 	joinUnitsOfReplicas(g)
+}
+
+func hasOnlyHelpers(report *demand.State) bool {
+	fragile := []demand.Work{report.PendingWork}
+	for _, n := range report.Nodes {
+		fragile = append(fragile, n.Work)
+	}
+	fragile = slices.DeleteFunc(fragile, func(w demand.Work) bool { return !w.Fragile })
+	return len(fragile) > 0 && !slices.ContainsFunc(fragile, func(w demand.Work) bool { return !w.OnlyHelpers })
 }
 
 // joinUnitsOfReplicas makes one unit of those that share a multi-host replica, because its hosts can only leave together.

@@ -46,6 +46,7 @@ var activities = map[string]activity{
 	"idle":             {},
 	"training":         {driverIn: "-head", headBusy: true, workersBusy: true, usesGPUs: true, work: demand.Work{Fragile: true, Unit: "job"}},
 	"actors":           {driverIn: "-head", headBusy: true, workersBusy: true, usesGPUs: true, work: demand.Work{Fragile: true}, hasNoGroups: true},
+	"helpers":          {driverIn: "-head", headBusy: true, workersBusy: true, work: demand.Work{Fragile: true, OnlyHelpers: true}},
 	"serving":          {headBusy: true, workersBusy: true, usesGPUs: true, work: demand.Work{Serves: true}},
 	"gpu-tasks":        {driverIn: "-head", headBusy: true, workersBusy: true, usesGPUs: true},
 	"cpu-tasks":        {driverIn: "-head", headBusy: true, workersBusy: true},

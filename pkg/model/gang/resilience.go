@@ -62,7 +62,8 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 func (i *Info) NeedsEveryWorker() bool {
 	program := &i.Ray.Program
 	awaitsTraining := !program.AwaitsGroupSince.IsZero() && !program.Serves && !i.Serves()
-	return program.IsFragile || program.AwaitsFragileWorkers || awaitsTraining
+	awaitsMainActors := program.AwaitsFragileWorkers && (!program.HasOnlyHelpers || !i.RunsRayJob())
+	return program.IsFragile || awaitsMainActors || awaitsTraining
 }
 
 // SafeMinimum returns how many pods of a subgroup choose their nodes as its minimum does. That includes the first replica of a service.

@@ -16,6 +16,8 @@ type RayProgram struct {
 	IsFragile bool
 	// AwaitsFragileWorkers is true if actors that nothing would restart wait for workers.
 	AwaitsFragileWorkers bool
+	// HasOnlyHelpers is true if there are such running or waiting actors, but none of them has a GPU or a placement group.
+	HasOnlyHelpers bool
 	// Serves is true if a replica of Ray Serve runs on a worker or waits for one.
 	Serves bool
 	// AwaitsGroupSince is when a placement group began to wait for more workers. It is zero if none does.

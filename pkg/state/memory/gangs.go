@@ -69,6 +69,8 @@ type Gang struct {
 	// IsFragile and AwaitsGroupSince are the fields of the same names in snapshot.RayProgram.
 	IsFragile        bool      `json:"fragile,omitempty"`
 	AwaitsGroupSince time.Time `json:"awaitsGroupSince,omitzero"`
+	// HelpersSince is the time since which RayProgram.HasOnlyHelpers has been true.
+	HelpersSince time.Time `json:"helpersSince,omitzero"`
 	// LastAnswer is replaced and never modified.
 	LastAnswer *lastAnswer `json:"lastAnswer,omitempty"`
 	// AwaitedReplicas has the size that each worker group must reach for the placement group that waits.

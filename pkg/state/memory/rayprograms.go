@@ -27,7 +27,9 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	if g.Ray.Program.ToleratesLoss {
 		r.forgetDependencies()
 	} else {
-		r.setFragile(g, r.keepLastAnswer(g))
+		restored := r.keepLastAnswer(g)
+		r.overlookHelpers(g, now, isBefore)
+		r.setFragile(g, restored)
 		r.setAwaitedGroup(g, now, isBefore)
 		r.noteWorkers(g)
 	}
@@ -44,6 +46,27 @@ func (r *Gang) forgetDependencies() {
 		if n > 1 {
 			r.NeededReplicas = nil
 		}
+	}
+}
+
+// helperTime is how long actors without GPUs have to live before they count as a part of the program's main work.
+const helperTime = 5 * time.Minute
+
+// overlookHelpers keeps short-lived actors from deciding which nodes a RayJob gets. Their own workers stay fragile while they live.
+func (r *Gang) overlookHelpers(g *snapshot.Gang, now time.Time, isBefore func(time.Time) bool) {
+	program := &g.Ray.Program
+	switch {
+	case !g.RunsRayJob() || !g.HasRunningPods() || r.IsFragile:
+		r.HelpersSince = time.Time{}
+	case program.HasOnlyHelpers && !program.IsFragile: // They wait for a worker, so their life has not begun.
+		r.HelpersSince = time.Time{}
+	case program.HasOnlyHelpers:
+		r.HelpersSince = cmp.Or(r.HelpersSince, now)
+	case g.RayAnswers():
+		r.HelpersSince = time.Time{}
+	}
+	if isBefore(r.HelpersSince.Add(helperTime)) {
+		program.IsFragile = false
 	}
 }
 

@@ -161,6 +161,9 @@ type Work struct {
 	// Fragile is true if the worker runs something that neither Ray nor its libraries restart, such as a plain actor, a worker of
 	// Ray Train or a driver.
 	Fragile bool `json:",omitempty"`
+	// OnlyHelpers is true if it is fragile only because of actors without GPUs and placement groups. Libraries start such actors for a
+	// few seconds, for example to read the footers of Parquet files.
+	OnlyHelpers bool `json:",omitempty"`
 	// Serves is true if the worker hosts a replica of Ray Serve, or a bundle of a replica's placement group.
 	Serves bool `json:",omitempty"`
 	// HasLastReplica is true if all replicas of some deployment that answer requests are on this worker or in its Unit.

@@ -1,6 +1,7 @@
 package gcs
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/hex"
@@ -34,6 +35,8 @@ type actorsAnswer struct {
 type actorSummary struct {
 	// fragileJobs has, for each node, the Ray jobs that would lose an actor for good with that node.
 	fragileJobs map[string]sets.Set[string]
+	// mainNodes has the nodes on which one of these actors is more than a helper.
+	mainNodes sets.Set[string]
 	// servingNodes and servingGroups have the nodes and the placement groups of Serve's replicas.
 	servingNodes, servingGroups sets.Set[string]
 	// pending describes the actors that wait for a node.
@@ -86,7 +89,10 @@ func isMalformed(a *autoscalerpb.ActorTableData) bool {
 }
 
 func summarize(actors []*autoscalerpb.ActorTableData) actorSummary {
-	s := actorSummary{fragileJobs: map[string]sets.Set[string]{}, servingNodes: sets.New[string](), servingGroups: sets.New[string]()}
+	s := actorSummary{
+		fragileJobs: map[string]sets.Set[string]{}, mainNodes: sets.New[string](),
+		servingNodes: sets.New[string](), servingGroups: sets.New[string](),
+	}
 	for _, a := range actors {
 		if !isServeReplica(a) || a.GetState() != autoscalerpb.ActorTableData_ALIVE {
 			continue
@@ -96,9 +102,10 @@ func summarize(actors []*autoscalerpb.ActorTableData) actorSummary {
 			s.servingGroups.Insert(hex.EncodeToString(group))
 		}
 	}
+	replaceable := replaceableAmong(actors)
 	for _, a := range actors {
 		// The other actors in the placement group of a replica, such as the shards of a model, come back with the replica.
-		if isReplaceable(a) || s.servingGroups.Has(hex.EncodeToString(a.GetPlacementGroupId())) {
+		if replaceable.Has(a) || s.servingGroups.Has(hex.EncodeToString(a.GetPlacementGroupId())) {
 			continue
 		}
 		node := hex.EncodeToString(a.GetAddress().GetNodeId())
@@ -106,21 +113,65 @@ func summarize(actors []*autoscalerpb.ActorTableData) actorSummary {
 			s.fragileJobs[node] = sets.New[string]()
 		}
 		s.fragileJobs[node].Insert(hex.EncodeToString(a.GetJobId()))
+		if !mayBeHelper(a) {
+			s.mainNodes.Insert(node)
+		}
 	}
-	s.pending = pendingWork(actors)
+	s.pending = pendingWork(actors, replaceable)
 	return s
 }
 
 // pendingWork describes the actors that are not alive yet. Their address does not show whether they have resources, because Ray also sets
 // it to the node in whose queue they wait. An actor in a placement group may be the shard of a replica, so its group speaks for it.
-func pendingWork(actors []*autoscalerpb.ActorTableData) (w demand.Work) {
+func pendingWork(actors []*autoscalerpb.ActorTableData, replaceable sets.Set[*autoscalerpb.ActorTableData]) (w demand.Work) {
+	hasMainActor := false
 	for _, a := range actors {
-		if a.GetState() == autoscalerpb.ActorTableData_PENDING_CREATION {
-			w.Serves = w.Serves || isServeReplica(a)
-			w.Fragile = w.Fragile || (!isReplaceable(a) && len(a.GetPlacementGroupId()) == 0)
+		if a.GetState() != autoscalerpb.ActorTableData_PENDING_CREATION {
+			continue
+		}
+		w.Serves = w.Serves || isServeReplica(a)
+		if !replaceable.Has(a) && len(a.GetPlacementGroupId()) == 0 {
+			w.Fragile, hasMainActor = true, hasMainActor || !mayBeHelper(a)
 		}
 	}
+	w.OnlyHelpers = w.Fragile && !hasMainActor
 	return w
+}
+
+// mayBeHelper reports whether an actor has neither a GPU nor a placement group.
+func mayBeHelper(a *autoscalerpb.ActorTableData) bool {
+	return a.GetRequiredResources()["GPU"] == 0 && len(a.GetPlacementGroupId()) == 0
+}
+
+// replaceableAmong returns the actors that are replaced by themselves or together with their owner, as the shards of an engine are.
+func replaceableAmong(actors []*autoscalerpb.ActorTableData) sets.Set[*autoscalerpb.ActorTableData] {
+	var found []*autoscalerpb.ActorTableData
+	byOwner := map[string][]*autoscalerpb.ActorTableData{}
+	for _, a := range actors {
+		if owner := string(a.GetOwnerAddress().GetWorkerId()); isReplaceable(a) {
+			found = append(found, a)
+		} else if owner != "" && !a.GetIsDetached() {
+			byOwner[owner] = append(byOwner[owner], a)
+		}
+	}
+	replaceable := sets.New[*autoscalerpb.ActorTableData]()
+	for ; len(found) > 0; found = found[1:] {
+		owner, id := found[0], string(found[0].GetAddress().GetWorkerId())
+		replaceable.Insert(owner)
+		for _, a := range byOwner[id] {
+			if leaveTogether(a, owner) {
+				found = append(found, a)
+			}
+		}
+		delete(byOwner, id) // The owners in a malformed answer could form a cycle.
+	}
+	return replaceable
+}
+
+// leaveTogether reports whether two actors share a worker or a placement group.
+func leaveTogether(a, b *autoscalerpb.ActorTableData) bool {
+	isSame := func(x, y []byte) bool { return len(x) > 0 && bytes.Equal(x, y) }
+	return isSame(a.GetAddress().GetNodeId(), b.GetAddress().GetNodeId()) || isSame(a.GetPlacementGroupId(), b.GetPlacementGroupId())
 }
 
 func isServeReplica(a *autoscalerpb.ActorTableData) bool {

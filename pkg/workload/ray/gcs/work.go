@@ -47,6 +47,7 @@ func setWork(state *demand.State, groups map[string][]string, actors actorSummar
 			n.Work.Fragile = true
 			units.join(k, "job "+job)
 		}
+		n.Work.OnlyHelpers = n.Work.Fragile && !state.Drivers.RunOn(n.ID) && !actors.mainNodes.Has(n.ID)
 	}
 	for k := range state.Nodes {
 		if root := units.root(k); root != k {

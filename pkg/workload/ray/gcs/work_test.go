@@ -18,9 +18,12 @@ import (
 
 type actor = autoscalerpb.ActorTableData
 
-// on puts an actor on the node of a pod. The actor is alive unless it has another state.
+// on puts an actor on the node of a pod. The actor is alive and has a GPU, unless it has another state or other resources.
 func on(pod string, a *actor) *actor {
-	a.Address = &autoscalerpb.Address{NodeId: bytes.Repeat([]byte(pod), nodeIDLength)}
+	a.Address = &autoscalerpb.Address{NodeId: bytes.Repeat([]byte(pod), nodeIDLength), WorkerId: []byte(a.GetName())}
+	if a.RequiredResources == nil {
+		a.RequiredResources = map[string]float64{"GPU": 1}
+	}
 	if a.GetState() == 0 {
 		a.State = autoscalerpb.ActorTableData_ALIVE
 	}
@@ -60,6 +63,7 @@ func startBusyCluster(t *testing.T, groups ...string) (*fakegcs.Server, func() d
 
 func TestWork(t *testing.T) {
 	type work = [3]demand.Work
+	engine, cpu := &autoscalerpb.Address{WorkerId: []byte("engine")}, map[string]float64{"CPU": 1}
 	for name, tt := range map[string]struct {
 		groups []string
 		actors []*actor
@@ -94,6 +98,26 @@ func TestWork(t *testing.T) {
 				on("b", &actor{PlacementGroupId: []byte("ab")}), on("c", &actor{}),
 			},
 			want: work{{Serves: true, Unit: "a"}, {Serves: true, Unit: "a"}, {Fragile: true}},
+		},
+		"an engine with shards on its worker, in its group and elsewhere": {
+			groups: []string{"ab"},
+			actors: []*actor{
+				on("a", &actor{Name: "engine", MaxRestarts: -1, PlacementGroupId: []byte("ab")}), on("a", &actor{OwnerAddress: engine}),
+				on("b", &actor{Name: "shard", OwnerAddress: engine, PlacementGroupId: []byte("ab")}),
+				on("b", &actor{OwnerAddress: &autoscalerpb.Address{WorkerId: []byte("shard")}}), on("c", &actor{OwnerAddress: engine}),
+			},
+			want: work{{Unit: "a"}, {Unit: "a"}, {Fragile: true}},
+		},
+		"a detached actor": {
+			actors: []*actor{on("a", &actor{Name: "engine", MaxRestarts: -1}), on("a", &actor{OwnerAddress: engine, IsDetached: true})},
+			want:   work{{Fragile: true}},
+		},
+		"an actor that owns itself": {
+			actors: []*actor{on("a", &actor{Name: "engine", MaxRestarts: -1}), on("a", &actor{Name: "engine", OwnerAddress: engine})},
+		},
+		"helpers": {
+			actors: []*actor{on("a", &actor{RequiredResources: cpu}), on("b", &actor{RequiredResources: cpu}), on("b", &actor{})},
+			want:   work{{Fragile: true, OnlyHelpers: true, Unit: "a"}, {Fragile: true, Unit: "a"}},
 		},
 		"groups that overlap":          {groups: []string{"ac", "bc"}, want: work{{Unit: "a"}, {Unit: "a"}, {Unit: "a"}}},
 		"groups that meet on the head": {groups: []string{"ha", "hb"}},

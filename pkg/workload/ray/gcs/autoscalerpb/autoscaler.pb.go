@@ -1530,8 +1530,10 @@ func (x *JobConfig) GetRayNamespace() string {
 
 // Address says where a process runs.
 type Address struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	NodeId        []byte                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	NodeId []byte                 `protobuf:"bytes,1,opt,name=node_id,json=nodeId,proto3" json:"node_id,omitempty"`
+	// This identifies the process.
+	WorkerId      []byte `protobuf:"bytes,4,opt,name=worker_id,json=workerId,proto3" json:"worker_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1569,6 +1571,13 @@ func (*Address) Descriptor() ([]byte, []int) {
 func (x *Address) GetNodeId() []byte {
 	if x != nil {
 		return x.NodeId
+	}
+	return nil
+}
+
+func (x *Address) GetWorkerId() []byte {
+	if x != nil {
+		return x.WorkerId
 	}
 	return nil
 }
@@ -1686,12 +1695,16 @@ type ActorTableData struct {
 	JobId []byte                    `protobuf:"bytes,4,opt,name=job_id,json=jobId,proto3" json:"job_id,omitempty"`
 	State ActorTableData_ActorState `protobuf:"varint,6,opt,name=state,proto3,enum=ray.rpc.autoscaler.ActorTableData_ActorState" json:"state,omitempty"`
 	// The value -1 means that there is no limit.
-	MaxRestarts      int64    `protobuf:"varint,7,opt,name=max_restarts,json=maxRestarts,proto3" json:"max_restarts,omitempty"`
-	NumRestarts      int64    `protobuf:"varint,8,opt,name=num_restarts,json=numRestarts,proto3" json:"num_restarts,omitempty"`
-	Address          *Address `protobuf:"bytes,9,opt,name=address,proto3" json:"address,omitempty"`
-	Name             string   `protobuf:"bytes,12,opt,name=name,proto3" json:"name,omitempty"`
-	ClassName        string   `protobuf:"bytes,23,opt,name=class_name,json=className,proto3" json:"class_name,omitempty"`
-	PlacementGroupId []byte   `protobuf:"bytes,30,opt,name=placement_group_id,json=placementGroupId,proto3" json:"placement_group_id,omitempty"`
+	MaxRestarts  int64    `protobuf:"varint,7,opt,name=max_restarts,json=maxRestarts,proto3" json:"max_restarts,omitempty"`
+	NumRestarts  int64    `protobuf:"varint,8,opt,name=num_restarts,json=numRestarts,proto3" json:"num_restarts,omitempty"`
+	Address      *Address `protobuf:"bytes,9,opt,name=address,proto3" json:"address,omitempty"`
+	OwnerAddress *Address `protobuf:"bytes,10,opt,name=owner_address,json=ownerAddress,proto3" json:"owner_address,omitempty"`
+	// A detached actor does not end with its owner.
+	IsDetached        bool               `protobuf:"varint,11,opt,name=is_detached,json=isDetached,proto3" json:"is_detached,omitempty"`
+	Name              string             `protobuf:"bytes,12,opt,name=name,proto3" json:"name,omitempty"`
+	ClassName         string             `protobuf:"bytes,23,opt,name=class_name,json=className,proto3" json:"class_name,omitempty"`
+	RequiredResources map[string]float64 `protobuf:"bytes,28,rep,name=required_resources,json=requiredResources,proto3" json:"required_resources,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"fixed64,2,opt,name=value"`
+	PlacementGroupId  []byte             `protobuf:"bytes,30,opt,name=placement_group_id,json=placementGroupId,proto3" json:"placement_group_id,omitempty"`
 	// These restarts do not count against the limit. Ray declares the field as uint64.
 	NumRestartsDueToNodePreemption int64 `protobuf:"varint,36,opt,name=num_restarts_due_to_node_preemption,json=numRestartsDueToNodePreemption,proto3" json:"num_restarts_due_to_node_preemption,omitempty"`
 	unknownFields                  protoimpl.UnknownFields
@@ -1763,6 +1776,20 @@ func (x *ActorTableData) GetAddress() *Address {
 	return nil
 }
 
+func (x *ActorTableData) GetOwnerAddress() *Address {
+	if x != nil {
+		return x.OwnerAddress
+	}
+	return nil
+}
+
+func (x *ActorTableData) GetIsDetached() bool {
+	if x != nil {
+		return x.IsDetached
+	}
+	return false
+}
+
 func (x *ActorTableData) GetName() string {
 	if x != nil {
 		return x.Name
@@ -1775,6 +1802,13 @@ func (x *ActorTableData) GetClassName() string {
 		return x.ClassName
 	}
 	return ""
+}
+
+func (x *ActorTableData) GetRequiredResources() map[string]float64 {
+	if x != nil {
+		return x.RequiredResources
+	}
+	return nil
 }
 
 func (x *ActorTableData) GetPlacementGroupId() []byte {
@@ -2019,9 +2053,10 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\bend_time\x18\b \x01(\x03R\aendTime\x12B\n" +
 	"\x0edriver_address\x18\f \x01(\v2\x1b.ray.rpc.autoscaler.AddressR\rdriverAddress\"0\n" +
 	"\tJobConfig\x12#\n" +
-	"\rray_namespace\x18\x05 \x01(\tR\frayNamespace\"\"\n" +
+	"\rray_namespace\x18\x05 \x01(\tR\frayNamespace\"?\n" +
 	"\aAddress\x12\x17\n" +
-	"\anode_id\x18\x01 \x01(\fR\x06nodeId\"\xcc\x01\n" +
+	"\anode_id\x18\x01 \x01(\fR\x06nodeId\x12\x1b\n" +
+	"\tworker_id\x18\x04 \x01(\fR\bworkerId\"\xcc\x01\n" +
 	"\x16GetAllActorInfoRequest\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\x03R\x05limit\x12L\n" +
 	"\afilters\x18\x03 \x01(\v22.ray.rpc.autoscaler.GetAllActorInfoRequest.FiltersR\afilters\x1aN\n" +
@@ -2029,18 +2064,26 @@ const file_autoscaler_proto_rawDesc = "" +
 	"\x05state\x18\x03 \x01(\x0e2-.ray.rpc.autoscaler.ActorTableData.ActorStateR\x05state\"\x9b\x01\n" +
 	"\x14GetAllActorInfoReply\x125\n" +
 	"\x06status\x18\x01 \x01(\v2\x1d.ray.rpc.autoscaler.GcsStatusR\x06status\x12L\n" +
-	"\x10actor_table_data\x18\x02 \x03(\v2\".ray.rpc.autoscaler.ActorTableDataR\x0eactorTableData\"\xfa\x03\n" +
+	"\x10actor_table_data\x18\x02 \x03(\v2\".ray.rpc.autoscaler.ActorTableDataR\x0eactorTableData\"\x8d\x06\n" +
 	"\x0eActorTableData\x12\x15\n" +
 	"\x06job_id\x18\x04 \x01(\fR\x05jobId\x12C\n" +
 	"\x05state\x18\x06 \x01(\x0e2-.ray.rpc.autoscaler.ActorTableData.ActorStateR\x05state\x12!\n" +
 	"\fmax_restarts\x18\a \x01(\x03R\vmaxRestarts\x12!\n" +
 	"\fnum_restarts\x18\b \x01(\x03R\vnumRestarts\x125\n" +
-	"\aaddress\x18\t \x01(\v2\x1b.ray.rpc.autoscaler.AddressR\aaddress\x12\x12\n" +
+	"\aaddress\x18\t \x01(\v2\x1b.ray.rpc.autoscaler.AddressR\aaddress\x12@\n" +
+	"\rowner_address\x18\n" +
+	" \x01(\v2\x1b.ray.rpc.autoscaler.AddressR\fownerAddress\x12\x1f\n" +
+	"\vis_detached\x18\v \x01(\bR\n" +
+	"isDetached\x12\x12\n" +
 	"\x04name\x18\f \x01(\tR\x04name\x12\x1d\n" +
 	"\n" +
-	"class_name\x18\x17 \x01(\tR\tclassName\x12,\n" +
+	"class_name\x18\x17 \x01(\tR\tclassName\x12h\n" +
+	"\x12required_resources\x18\x1c \x03(\v29.ray.rpc.autoscaler.ActorTableData.RequiredResourcesEntryR\x11requiredResources\x12,\n" +
 	"\x12placement_group_id\x18\x1e \x01(\fR\x10placementGroupId\x12K\n" +
-	"#num_restarts_due_to_node_preemption\x18$ \x01(\x03R\x1enumRestartsDueToNodePreemption\"a\n" +
+	"#num_restarts_due_to_node_preemption\x18$ \x01(\x03R\x1enumRestartsDueToNodePreemption\x1aD\n" +
+	"\x16RequiredResourcesEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x01R\x05value:\x028\x01\"a\n" +
 	"\n" +
 	"ActorState\x12\x18\n" +
 	"\x14DEPENDENCIES_UNREADY\x10\x00\x12\x14\n" +
@@ -2085,7 +2128,7 @@ func file_autoscaler_proto_rawDescGZIP() []byte {
 }
 
 var file_autoscaler_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_autoscaler_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_autoscaler_proto_goTypes = []any{
 	(LabelSelectorOperator)(0),             // 0: ray.rpc.autoscaler.LabelSelectorOperator
 	(NodeStatus)(0),                        // 1: ray.rpc.autoscaler.NodeStatus
@@ -2125,6 +2168,7 @@ var file_autoscaler_proto_goTypes = []any{
 	nil,                                    // 35: ray.rpc.autoscaler.NodeState.TotalResourcesEntry
 	nil,                                    // 36: ray.rpc.autoscaler.NodeState.LabelsEntry
 	(*GetAllActorInfoRequest_Filters)(nil), // 37: ray.rpc.autoscaler.GetAllActorInfoRequest.Filters
+	nil,                                    // 38: ray.rpc.autoscaler.ActorTableData.RequiredResourcesEntry
 }
 var file_autoscaler_proto_depIdxs = []int32{
 	4,  // 0: ray.rpc.autoscaler.PlacementConstraint.anti_affinity:type_name -> ray.rpc.autoscaler.AntiAffinityConstraint
@@ -2158,16 +2202,18 @@ var file_autoscaler_proto_depIdxs = []int32{
 	30, // 28: ray.rpc.autoscaler.GetAllActorInfoReply.actor_table_data:type_name -> ray.rpc.autoscaler.ActorTableData
 	3,  // 29: ray.rpc.autoscaler.ActorTableData.state:type_name -> ray.rpc.autoscaler.ActorTableData.ActorState
 	27, // 30: ray.rpc.autoscaler.ActorTableData.address:type_name -> ray.rpc.autoscaler.Address
-	3,  // 31: ray.rpc.autoscaler.GetAllActorInfoRequest.Filters.state:type_name -> ray.rpc.autoscaler.ActorTableData.ActorState
-	16, // 32: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
-	18, // 33: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
-	17, // 34: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
-	19, // 35: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
-	34, // [34:36] is the sub-list for method output_type
-	32, // [32:34] is the sub-list for method input_type
-	32, // [32:32] is the sub-list for extension type_name
-	32, // [32:32] is the sub-list for extension extendee
-	0,  // [0:32] is the sub-list for field type_name
+	27, // 31: ray.rpc.autoscaler.ActorTableData.owner_address:type_name -> ray.rpc.autoscaler.Address
+	38, // 32: ray.rpc.autoscaler.ActorTableData.required_resources:type_name -> ray.rpc.autoscaler.ActorTableData.RequiredResourcesEntry
+	3,  // 33: ray.rpc.autoscaler.GetAllActorInfoRequest.Filters.state:type_name -> ray.rpc.autoscaler.ActorTableData.ActorState
+	16, // 34: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:input_type -> ray.rpc.autoscaler.GetClusterStatusRequest
+	18, // 35: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:input_type -> ray.rpc.autoscaler.DrainNodeRequest
+	17, // 36: ray.rpc.autoscaler.AutoscalerStateService.GetClusterStatus:output_type -> ray.rpc.autoscaler.GetClusterStatusReply
+	19, // 37: ray.rpc.autoscaler.AutoscalerStateService.DrainNode:output_type -> ray.rpc.autoscaler.DrainNodeReply
+	36, // [36:38] is the sub-list for method output_type
+	34, // [34:36] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_autoscaler_proto_init() }
@@ -2181,7 +2227,7 @@ func file_autoscaler_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_autoscaler_proto_rawDesc), len(file_autoscaler_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
