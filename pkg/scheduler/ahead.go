@@ -15,13 +15,20 @@ import (
 // nextAhead returns the next elastic unit of a gang that is waiting for the nodes of its minimum, or nil if there is none. The search
 // starts at the given position in Info.Elastic.
 func (tu *turns) nextAhead(o *facts.Outcome, position int) *queue.Item {
-	if o.Result.Reason != plan.WaitingForNodes || (o.Result.Progress == nil && !o.Result.AwaitsAutoscaler()) {
+	awaitsNodes := o.Result.Reason == plan.WaitingForNodes && (o.Result.Progress != nil || o.Result.AwaitsAutoscaler())
+	if !awaitsNodes && !awaitsOwnDrain(o) {
 		return nil
 	}
 	if item := tu.nextUnit(o, position); item != nil && !item.Unit.Opportunistic {
 		return item
 	}
 	return nil
+}
+
+// awaitsOwnDrain reports whether a gang is losing a node, and its minimum will fit where its other workers are being drained. The successor
+// of that node is then for an elastic pod, and has to boot meanwhile.
+func awaitsOwnDrain(o *facts.Outcome) bool {
+	return o.Result.Holds && o.Result.Reason == plan.WaitingForPreemption && o.IsLosingNode()
 }
 
 // pushAhead adds the gang's next such unit to its queue, so that nodes can be bought for the unit when its turn comes.

@@ -83,7 +83,7 @@ func (wr *writer) requestSteps(tried []*facts.Outcome) map[*facts.Outcome][]plan
 
 // stepsOf returns the steps that resume a gang and bind its pods.
 func stepsOf(o *facts.Outcome) (steps []plan.Step) {
-	if o.AwaitsResume && (o.Result.Reason == plan.Running || o.Result.AwaitsAutoscaler()) {
+	if o.AwaitsResume && len(o.Members) == 0 && (o.Result.Reason == plan.Running || o.Result.AwaitsAutoscaler()) {
 		steps = append(steps, plan.Resume{Gang: o.Ref(), Object: o.Ray.Suspendable, Reason: explain.ToResume(&o.Result)})
 	}
 	if len(o.Bind) > 0 {

@@ -152,6 +152,10 @@ func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *wo
 	if r == nil && (gr.queues.ByName[g.Queue] == nil || gr.rules.keepsPurchase(g)) {
 		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
 	}
+	losesNode := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
+	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && slices.ContainsFunc(gr.evictions, losesNode) {
+		return nil // Only the next decision plans the successors, and a lower maxReplicas would delay them.
+	}
 	grant := workers.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}
 	if isDecided(o, grp.Name) {
 		remaining := gr.remainingReplicas(o, grp)

@@ -38,6 +38,20 @@ func setRayProgram(g *snapshot.Gang, head *rayHead) {
 		}
 	}
 	joinUnitsOfReplicas(g)
+	spreadLossOfNodes(g)
+}
+
+// spreadLossOfNodes marks the workers that leave because another one of their unit loses its node. They need successors just as soon.
+func spreadLossOfNodes(g *snapshot.Gang) {
+	losing := map[string]bool{}
+	for _, p := range g.Members {
+		if p.LosesNode && p.RayWork.Unit != "" {
+			losing[p.RayWork.Unit] = true
+		}
+	}
+	for _, p := range g.Members {
+		p.LosesNode = p.LosesNode || (p.Terminating && losing[p.RayWork.Unit])
+	}
 }
 
 func hasOnlyHelpers(report *demand.State) bool {

@@ -119,8 +119,7 @@ func (b *gangBuilder) isNeverRestarted(g *snapshot.Gang) bool {
 // controllers create them only when the old pods are gone, and a new node can boot in the meantime.
 func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
 	// The successor of a single pod is another gang.
-	if g.IsSinglePod() || g.Deleted || g.Finishing || g.Suspended || g.End != nil ||
-		!slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.LosesNode }) {
+	if g.IsSinglePod() || g.Deleted || g.Finishing || g.Suspended || g.End != nil || !g.IsLosingNode() {
 		return
 	}
 	lacking := map[string]int{}

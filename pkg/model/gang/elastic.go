@@ -56,8 +56,9 @@ func (i *Info) planReplicas(grp *snapshot.Subgroup) {
 	}
 	first, desired, most := i.replicas(grp), max(w.DesiredReplicas, w.MinReplicas), MostReplicas(i.Gang, grp)
 	if i.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr {
-		// KubeRay replaces a terminating pod only when it is gone, and the autoscaler may not want it by then.
-		desired = min(w.AskedReplicas(), first+w.Missing/w.Hosts)
+		// KubeRay replaces a terminating pod only when it is gone, and the autoscaler may not want it by then. After the notice of
+		// a node, however, the successor's node has to boot during the drain.
+		desired = min(w.AskedReplicas(), max(first+w.Missing/w.Hosts, w.ReplicasBeforeNotice))
 		most = desired
 	}
 	// The replicas that KubeRay is creating are all planned at once, so that they get their nodes together.

@@ -46,7 +46,7 @@ type Info struct {
 	// reserved for it.
 	Started      bool
 	MayPreempt   bool // The priority class allows preemption, and the gang has not tried it too often.
-	AwaitsResume bool // The gang is suspended and has no pods until capmgr resumes it.
+	AwaitsResume bool // The gang is suspended, and gets new pods when capmgr resumes it.
 
 	Allocated      snapshot.Resources // The pods in Running use this.
 	Leaving        snapshot.Resources // This is used by pods that were asked to leave but are not terminating yet.
@@ -92,7 +92,7 @@ func (u *Unit) Exists() bool { return u.Pods[0].Exists() }
 
 // New derives the Info of a gang.
 func New(g *snapshot.Gang) *Info {
-	i := &Info{Gang: g, AwaitsResume: g.Suspended && g.Ray.SuspendedByCapmgr && len(g.Members) == 0}
+	i := &Info{Gang: g, AwaitsResume: awaitsResume(g)}
 	for k := range g.Groups {
 		i.classify(&g.Groups[k])
 		i.Minimum = i.Minimum.Add(g.Groups[k].Request.Times(int64(g.Groups[k].Min)))
@@ -154,6 +154,12 @@ func New(g *snapshot.Gang) *Info {
 		i.Requested = snapshot.Resources{}
 	}
 	return i
+}
+
+// awaitsResume reports whether the next run of a suspended gang may get capacity. That normally waits until the old pods are gone, but the
+// successor of a node that ends should boot during the drain.
+func awaitsResume(g *snapshot.Gang) bool {
+	return g.Suspended && g.Ray.SuspendedByCapmgr && (len(g.Members) == 0 || g.IsLosingNode())
 }
 
 // isLikeAnyOther reports whether nothing but its PodSet decides what happens to a pending gang.

@@ -283,6 +283,11 @@ func (g *Gang) Group(name string) *Subgroup {
 	return nil
 }
 
+// IsLosingNode reports whether some members are terminating because the end of a node has been announced.
+func (g *Gang) IsLosingNode() bool {
+	return slices.ContainsFunc(g.Members, func(p *Pod) bool { return p.LosesNode })
+}
+
 // StuckPod returns a pod that should have terminated by now, or nil if there is none.
 func (g *Gang) StuckPod() *Pod {
 	if k := slices.IndexFunc(g.Members, func(p *Pod) bool { return p.Overdue == Stuck }); k >= 0 {
@@ -401,7 +406,7 @@ type Pod struct {
 	// IsPinned is true if its owner has asked autoscalers not to evict the pod.
 	IsPinned bool
 
-	// LosesNode is true for a pod that is terminating on a node whose end has been announced.
+	// LosesNode is true for a pod that is terminating on a node whose end has been announced, and for the Ray workers that leave with it.
 	LosesNode bool
 
 	// Irreplaceable is true unless a controller is known to create an equal pod after an eviction, without failing the

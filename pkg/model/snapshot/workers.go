@@ -48,6 +48,9 @@ type WorkerGroup struct {
 	UsefulReplicas *int
 	// HasDuplicates is true if both Ray's autoscaler and KubeRay have replaced an interrupted worker. Only UsefulReplicas are wanted then.
 	HasDuplicates bool
+	// ReplicasBeforeNotice is how many replicas ran when the end of a node was announced. It is set while its workers leave, and only
+	// with Ray's autoscaler.
+	ReplicasBeforeNotice int
 	// FitsNoPendingDemand is true if none of the waiting Ray work could run on a worker of this group.
 	FitsNoPendingDemand bool
 

@@ -35,8 +35,8 @@ func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 	return victims
 }
 
-// EvictChosen evicts the running pods of a gang for which isChosen returns true. It returns nil if there are none, or if
-// PodDisruptionBudgets forbid it. A RayJob that would fail without them is stopped as a whole, so that it is resumed.
+// EvictChosen evicts the running pods of a gang for which isChosen returns true, and the Ray workers that depend on them. It returns nil if
+// there are none, or if PodDisruptionBudgets forbid it. A RayJob that would fail without them is stopped as a whole, so that it is resumed.
 func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *Victim {
 	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !isChosen(p) || c.Victims.IsEvicted(p) })
 	if c.Victims.blocked(pods) {
@@ -47,7 +47,19 @@ func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *V
 	if isResumable && len(pods) > 0 && g.FailsWithout(pods) {
 		return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)
 	}
+	if all := slices.DeleteFunc(withUnits(g, pods), c.Victims.IsEvicted); !c.Victims.blocked(all) {
+		pods = all
+	}
 	return c.evictPods(g, pods, false)
+}
+
+// withUnits adds the other workers of their units to some pods. Serve moves a replica only if the worker of its own actor is drained.
+func withUnits(g *gang.Info, pods []*snapshot.Pod) []*snapshot.Pod {
+	units := map[string]bool{}
+	for _, p := range pods {
+		units[p.RayWork.Unit] = p.RayWork.Unit != ""
+	}
+	return slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !units[p.RayWork.Unit] && !slices.Contains(pods, p) })
 }
 
 func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {

@@ -38,7 +38,7 @@ func (r *Gang) setMinimum(g *snapshot.Gang, now time.Time) {
 			confirmed = confirmed && p.Object.Spec.NodeName != ""
 		}
 	}
-	if len(bound) == 0 {
+	if isForNextRun := g.Suspended && g.Ray.Program.StartsWithGroup; isForNextRun || len(bound) == 0 {
 		r.endRun()
 		return
 	}

@@ -55,7 +55,7 @@ type Gang struct {
 	Minimum minimum `json:"minimum,omitempty"`
 	// InterruptedAt is when the gang last lost a Spot node.
 	InterruptedAt time.Time `json:"interruptedAt,omitzero"`
-	// MovedAt is when capmgr last moved workers of a gang that has Ray's autoscaler. It is kept only while they may be replaced twice.
+	// MovedAt is when workers of a gang with Ray's autoscaler last had to leave a node. It is kept only while they may be replaced twice.
 	MovedAt time.Time `json:"movedAt,omitzero"`
 	// PodsBeforeMove has the running pods of each group at that time. As many are no duplicates.
 	PodsBeforeMove map[string]int `json:"podsBeforeMove,omitempty"`

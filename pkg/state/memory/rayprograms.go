@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -18,12 +17,7 @@ func (r *Gang) setRayProgram(g *snapshot.Gang, now time.Time, isBefore func(time
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerNone {
 		return
 	}
-	if !isBefore(r.MovedAt.Add(v1alpha1.DefaultProvisionTimeout)) {
-		r.MovedAt, r.PodsBeforeMove = time.Time{}, nil
-	}
-	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && (!r.MovedAt.IsZero() || isBefore(r.InterruptedAt.Add(v1alpha1.DefaultProvisionTimeout))) {
-		r.findDuplicates(g)
-	}
+	r.followReplacements(g, now, isBefore)
 	if g.Ray.Program.ToleratesLoss {
 		r.forgetDependencies()
 	} else {
@@ -211,20 +205,4 @@ func allowedReplicas(g *snapshot.Gang, w *snapshot.WorkerGroup) int {
 		return w.UserMaxReplicas
 	}
 	return max(w.AskedReplicas(), w.DesiredReplicas)
-}
-
-// findDuplicates marks the groups that have more workers than their program can use after an interruption or a move. Ray's autoscaler
-// replaces a worker as soon as it is drained, and KubeRay does so again when its pod is gone.
-func (r *Gang) findDuplicates(g *snapshot.Gang) {
-	for _, grp := range g.Groups {
-		w := grp.Workers
-		if w == nil || w.UsefulReplicas == nil || g.Ray.NeedsAllPodsToStart {
-			continue
-		}
-		isLeaving := func(p *snapshot.Pod) bool { return p.Group == grp.Name && p.Node != "" && p.Terminating }
-		wanted := max(*w.UsefulReplicas, r.PodsBeforeMove[grp.Name]/max(1, w.Hosts))
-		if w.HasDuplicates = w.Replicas > wanted && !slices.ContainsFunc(g.Members, isLeaving); w.HasDuplicates {
-			w.UsefulReplicas = &wanted
-		}
-	}
 }

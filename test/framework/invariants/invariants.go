@@ -216,9 +216,11 @@ func (w *objects) movesWorkers(e plan.Evict) bool {
 func (w *objects) checkEviction(e plan.Evict) error {
 	var errs []error
 	evicted := map[types.UID]bool{}
+	losesNode := false // The workers that depend on such a pod leave with it.
 	for _, ref := range e.Pods {
 		evicted[types.UID(ref.UID)] = true
 		p := w.pods[types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}]
+		losesNode = losesNode || (p != nil && e.Beneficiary.UID == "" && w.hasToLeave(p))
 		if p != nil && p.Spec.NodeName == "" {
 			errs = append(errs, fmt.Errorf("evicting %s/%s, which has no node", ref.Namespace, ref.Name))
 		}
@@ -252,7 +254,7 @@ func (w *objects) checkEviction(e plan.Evict) error {
 		case e.Whole && left > 0:
 			errs = append(errs, fmt.Errorf("%s is evicted completely, but %d pods of group %s remain",
 				e.Gang, left, g.Name))
-		case !e.Whole && deleted > 0 && left < g.Min && !w.movesWorkers(e):
+		case !e.Whole && deleted > 0 && left < g.Min && !losesNode && !w.movesWorkers(e):
 			errs = append(errs, fmt.Errorf("%s keeps %d of %d pods of group %s and is not evicted completely",
 				e.Gang, left, g.Min, g.Name))
 		}
