@@ -131,8 +131,8 @@ func (s *suspender) checkSuspendable(u *unstructured.Unstructured, step plan.Sus
 	if g != nil && slices.ContainsFunc(g.Members, usesGPUs) {
 		return stalef("its GPUs are in use")
 	}
-	if g != nil && g.IsAbandoned() && !s.hasDriver(cluster) {
-		return nil // The job has finished, so Ray does not have to confirm the idleness.
+	if g != nil && (g.IsAbandoned() || g.HasDeadHead()) && !s.hasDriver(cluster) {
+		return nil // The program has ended, so Ray does not have to confirm the idleness.
 	}
 	if !s.isClusterIdle(cluster) {
 		return stalef("not idle, or the Ray head does not answer")

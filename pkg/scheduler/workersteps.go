@@ -257,7 +257,7 @@ func (gr *grants) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Resu
 func (gr *grants) withoutIdleWorkers(g *gang.Info, grp *snapshot.Subgroup, grant *workers.Grant) *workers.Grant {
 	policy := gr.idlePolicyOf(g)
 	if policy.Action != snapshot.ReclaimAlways || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
-		!slices.Contains(gr.reclaimable, g) {
+		!slices.Contains(gr.reclaimable, g) || g.HasDeadHead() {
 		return grant
 	}
 	if grant == nil {

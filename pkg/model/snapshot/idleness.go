@@ -75,19 +75,50 @@ func (g *Gang) PresumedIdleness() (idle Idleness, isUpperBound bool) {
 
 func (p *Pod) holdsGPUs() bool { return p.Node != "" && !p.Terminating && p.Request.MilliGPU > 0 }
 
-// measuredIdleness returns what the measurements show, and how much of it Ray confirms.
-func (g *Gang) measuredIdleness() (idle Idleness) {
+// gpusUnusedSince returns the time since which all GPUs of the gang are measured as unused, or zero if they are not.
+func (g *Gang) gpusUnusedSince() (since time.Time) {
 	for _, p := range g.Members {
 		switch {
 		case !p.holdsGPUs():
 		case p.GPUUse() != NotInUse:
-			return Idleness{}
+			return time.Time{}
 		default:
-			idle.Since = later(idle.Since, p.GPUsUnusedSince)
-			idle.KnownSince = idle.Since.Add(UnusedAfter)
+			since = later(since, p.GPUsUnusedSince)
 		}
 	}
-	if idle.Since.IsZero() || g.RayIdleSince().IsZero() || g.Ray.Status.HasWork {
+	return since
+}
+
+// HasDeadHead reports whether the gang's Ray head keeps crashing while its GPUs are measured as unused. Such a head cannot report that the
+// cluster is idle, so the crashes count as that report.
+func (g *Gang) HasDeadHead() bool { return !g.headDeadSince().IsZero() }
+
+func (g *Gang) headDeadSince() time.Time {
+	f := g.Failure
+	if f == nil || f.Since.IsZero() || g.Ray.Cluster.UID == "" || g.RayShowsUse() {
+		return time.Time{}
+	}
+	isSoundHead := func(p *Pod) bool { return g.isRayHead(p) && p.Ready && !p.Failing }
+	isFailingHead := func(p *Pod) bool { return g.isRayHead(p) && p.Failing }
+	// A head that the kubelet does not restart is replaced by KubeRay, so its present pod may have no error yet.
+	crashes := slices.ContainsFunc(g.Members, isFailingHead) || (f.Kind == Exited && !slices.ContainsFunc(g.Members, isSoundHead))
+	if unused := g.gpusUnusedSince(); crashes && !unused.IsZero() {
+		return later(unused, f.Since)
+	}
+	return time.Time{}
+}
+
+// measuredIdleness returns what the measurements show, and how much of it Ray confirms.
+func (g *Gang) measuredIdleness() (idle Idleness) {
+	if idle.Since = g.gpusUnusedSince(); idle.Since.IsZero() {
+		return idle
+	}
+	idle.KnownSince = idle.Since.Add(UnusedAfter)
+	if since := g.headDeadSince(); !since.IsZero() {
+		idle.Since, idle.Confirmed, idle.UnattendedSince = since, true, since
+		return idle
+	}
+	if g.RayIdleSince().IsZero() || g.Ray.Status.HasWork {
 		return idle
 	}
 	idle.Since, idle.Confirmed = later(idle.Since, g.RayIdleSince()), true

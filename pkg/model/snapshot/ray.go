@@ -154,8 +154,11 @@ func (g *Gang) RayIdleSince() time.Time {
 }
 
 // RayUnattendedSince returns the time since which the gang's Ray cluster has had neither work nor a driver. Only then does a suspension
-// destroy nothing. The time is zero unless Ray has confirmed both.
+// destroy nothing. The time is zero unless Ray has confirmed both, or its head is dead.
 func (g *Gang) RayUnattendedSince() time.Time {
+	if since := g.headDeadSince(); !since.IsZero() {
+		return since
+	}
 	since := g.RayIdleSince()
 	if since.IsZero() || g.Ray.Status.Drivers != NotInUse {
 		return time.Time{}

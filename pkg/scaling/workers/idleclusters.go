@@ -115,10 +115,10 @@ func idleSuspensionAt(g *snapshot.Gang, policy snapshot.IdlePolicy) (at time.Tim
 	return at
 }
 
-// hasWoundDown reports whether the suspension of an idle gang is the only step left. An abandoned cluster does not wait for Ray to drain
-// its elastic workers, because its head may never answer.
+// hasWoundDown reports whether the suspension of an idle gang is the only step left. A cluster whose head may never answer does not wait
+// for Ray to drain its elastic workers.
 func hasWoundDown(g *snapshot.Gang) bool {
-	return g.IsAbandoned() || (!g.Ray.Status.HasWork && atMinimum(g))
+	return g.IsAbandoned() || g.HasDeadHead() || (!g.Ray.Status.HasWork && atMinimum(g))
 }
 
 // atMinimum reports whether every worker group that capmgr resizes is at its minimum, and has no workers that are being deleted.

@@ -105,7 +105,7 @@ func reclaimText(g *gang.Info, policy snapshot.IdlePolicy, idle snapshot.Idlenes
 // losesIdleWorkers reports whether capmgr removes workers from an idle gang before it suspends the gang. It leaves the workers of Ray's
 // autoscaler alone, and a finished gang makes room for others only as a whole.
 func losesIdleWorkers(g *gang.Info, policy snapshot.IdlePolicy) bool {
-	goesAsWhole := g.End != nil && policy.Action == snapshot.ReclaimWhenNeeded
+	goesAsWhole := g.HasDeadHead() || (g.End != nil && policy.Action == snapshot.ReclaimWhenNeeded)
 	hasElasticWorkers := func(grp snapshot.Subgroup) bool {
 		return grp.Workers != nil && grp.Workers.Replicas > workers.IdleReplicas(g.Gang, &grp)
 	}

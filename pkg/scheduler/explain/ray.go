@@ -82,6 +82,11 @@ func addIdleness(g *snapshot.Gang, s *plan.Status) {
 	if g.Ray.IdleTimeout <= 0 {
 		return
 	}
+	if g.HasDeadHead() {
+		s.Message = s.Message.Then("It counts as idle, because its head keeps crashing and its GPUs are unused")
+		s.NextAction = message.Format("It is suspended after %s without work", 2*g.Ray.IdleTimeout)
+		return
+	}
 	since, use := g.RayWorkersIdleSince()
 	if use != snapshot.RayUnused {
 		s.Message = s.Message.Then("It is not idle, because %s", rayUseTexts[use])
