@@ -25,7 +25,7 @@ const timeout = 15 * time.Minute
 // for processes to start.
 var patientRay = []string{
 	"RAY_enable_worker_prestart=0", "RAY_prestart_worker_first_driver=0", "RAY_enable_metrics_collection=0",
-	"RAY_worker_niceness=0", "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1",
+	"RAY_worker_niceness=0", "OMP_NUM_THREADS=1", "OPENBLAS_NUM_THREADS=1", "RAY_DATA_PARQUET_FOOTER_NUM_ACTORS=2",
 
 	"RAY_agent_register_timeout_ms=300000", "RAY_worker_register_timeout_seconds=300", "RAY_NUM_REDIS_GET_RETRIES=150",
 	"RAY_TRAIN_WORKER_GROUP_START_TIMEOUT_S=300",

@@ -107,14 +107,18 @@ func (s stage) interrupt(t *testing.T) (awaitEnd func()) {
 	t.Helper()
 	var workers corev1.PodList
 	must(t, s.Client.List(t.Context(), &workers, client.MatchingLabels{"ray.io/node-type": "worker"}))
-	victim := &workers.Items[0]
+	s.addFreeGPU(t, "spare")
+	return s.interruptWorker(t, &workers.Items[0])
+}
+
+func (s stage) interruptWorker(t *testing.T, victim *corev1.Pod) (awaitEnd func()) {
+	t.Helper()
 	instances, err := s.AWS.Instances(t.Context())
 	must(t, err)
 	k := slices.IndexFunc(instances, func(i fakeaws.Instance) bool { return i.NodeName == victim.Spec.NodeName })
 	if k < 0 {
 		t.Fatalf("the worker %s runs on no instance", victim.Name)
 	}
-	s.addFreeGPU(t, "spare")
 	must(t, s.AWS.Interrupt(t.Context(), instances[k].ID, 2*time.Minute))
 	return func() {
 		s.await(t, "the interrupted worker to be gone", func(ctx context.Context) (bool, error) {
