@@ -19,6 +19,8 @@ type wishes struct {
 
 	// avoidsOutdated is nil if no node is to be avoided.
 	avoidsOutdated map[*snapshot.Pod]bool
+	// avoidsPredecessors is nil unless a service is about to lose a node.
+	avoidsPredecessors map[*snapshot.Pod]bool
 	// areWaived is true while an item is tried again without its wishes.
 	areWaived bool
 }
@@ -43,6 +45,7 @@ func (sp *spotFilter) chooseShunned(item *queue.Item) (passesOver bool) {
 	sp.dropWishes(item)
 	savesMoney := sp.chooseKinds(item)
 	sp.spreadOverZones(item)
+	sp.avoidPredecessors(item)
 	return sp.avoidOutdated(item) || savesMoney
 }
 
@@ -101,7 +104,8 @@ func (sp *spotFilter) canBeMet(item *queue.Item) bool {
 // dropWishes takes back the wishes of an item, and reports whether it had any.
 func (sp *spotFilter) dropWishes(item *queue.Item) (hadAny bool) {
 	for _, p := range item.Pods {
-		hadAny = sp.nodes.ForgetZones(p) || hadAny || sp.avoidsOutdated[p]
+		hadAny = sp.nodes.ForgetZones(p) || hadAny || sp.avoidsOutdated[p] || sp.avoidsPredecessors[p]
+		delete(sp.avoidsPredecessors, p)
 		delete(sp.avoidsOutdated, p)
 	}
 	if hadAny {

@@ -36,6 +36,9 @@ func (s *scenario) runProgram(rc *rayv1.RayCluster, a activity, report *demand.S
 			n.Total, n.Labels = ray.HostOf(rc, 0)
 			if store.Get[*corev1.Pod](s.world.Objects, rc.Namespace, n.Pod).DeletionTimestamp != nil {
 				n.Status = demand.Draining
+				if a.bundles > 1 { // The old group stays until its workers are gone.
+					n.Work.Unit = "draining"
+				}
 			} else {
 				workers = append(workers, n)
 			}
