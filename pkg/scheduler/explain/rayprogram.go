@@ -28,7 +28,7 @@ func addRisks(o *facts.Outcome, g *gang.Info, s *plan.Status) {
 		say("a preemption would fail its job, which capmgr cannot suspend: %s", g.Ray.SuspensionObstacle)
 	}
 	if !waits && reliesOnManifest(g) {
-		say("its head has not said what the workers run, so capmgr assumes that those above the minimum can leave alone")
+		say("its head has not said what the workers run, so capmgr assumes that its program survives the loss of any worker above the minimum")
 	}
 	if waits && g.Ray.Program.StartsWithGroup {
 		say("it starts again only with all the workers that its program needs")

@@ -30,7 +30,7 @@ func TestSaysWhenTheManifestDecides(t *testing.T) {
 		})
 		status := plan.Status{Reason: plan.Running}
 		addRisks(&facts.Outcome{Info: g}, g, &status)
-		if got := status.Message.String(); strings.Contains(got, "can leave alone") != tt.want {
+		if got := status.Message.String(); strings.Contains(got, "survives the loss") != tt.want {
 			t.Errorf("%s: the message is %q", name, got)
 		}
 	}
