@@ -98,7 +98,7 @@ func (m *Model) priced(n *Node, pods []*snapshot.Pod, g *gang.Info) pricedNode {
 	bill := m.billOf(n)
 	own, others := g.RuntimeOrGuess().Hours(), max(bill.hours, n.placedHours)
 	longer := max(own-others, (others-own)*slackWeight)
-	if g.Runtime == 0 { // This is the expected time if both durations are exponentially distributed.
+	if g.ExpectedRuntime == 0 { // This is the expected time if both durations are exponentially distributed.
 		longer = own * own / (own + others)
 	}
 	each := pods[0].Request.MilliGPU
@@ -111,7 +111,7 @@ func (m *Model) priced(n *Node, pods []*snapshot.Pod, g *gang.Info) pricedNode {
 // runtime is known, the cost of the additional time is added to Spent.
 func (m *Model) extend(n *Node, c *capacity, g *gang.Info) {
 	bill, before := m.billOf(n), m.Spent
-	if longer := g.Runtime.Hours() - max(bill.hours, c.placedHours); longer > 0 {
+	if longer := g.ExpectedRuntime.Hours() - max(bill.hours, c.placedHours); longer > 0 {
 		m.Spent += bill.price * longer
 		m.journal.Record(func() { m.Spent = before })
 	}

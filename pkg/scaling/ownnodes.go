@@ -21,7 +21,7 @@ func (p *Purchase) CostOfOwnNodes(pods []*snapshot.Pod) float64 {
 			continue
 		}
 		waiting := float64(request.MilliGPU) / float64(o.Template.Allocatable.MilliGPU)
-		hours := float64(nodes)*(p.gang.Runtime+o.BootTime).Hours() + WaitWeight*waiting*o.BootTime.Hours()
+		hours := float64(nodes)*(p.gang.ExpectedRuntime+o.BootTime).Hours() + WaitWeight*waiting*o.BootTime.Hours()
 		least = min(least, hours*float64(o.Group.Price)/1e6)
 	}
 	return least

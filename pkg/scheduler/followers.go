@@ -59,7 +59,7 @@ func (tu *turns) itemsBehind(g *gang.Info, group string) iter.Seq[*queue.Item] {
 // billed until the last one ends.
 func areSimilar(a, b *gang.Info) bool {
 	haveSameSize := a.MissingRequest == b.MissingRequest && len(a.Missing) == len(b.Missing)
-	endTogether := max(a.Runtime, b.Runtime) <= 2*min(a.Runtime, b.Runtime)
+	endTogether := max(a.ExpectedRuntime, b.ExpectedRuntime) <= 2*min(a.ExpectedRuntime, b.ExpectedRuntime)
 	saveAlike := a.CheckpointTime == b.CheckpointTime && a.CheckpointInterval == b.CheckpointInterval
 	return a != b && haveSameSize && endTogether && saveAlike && a.NonPreemptible == b.NonPreemptible
 }

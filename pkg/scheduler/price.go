@@ -137,7 +137,7 @@ func (pc *pricer) costOfNodes(c *comparison, found *facts.Result) (dollars float
 	if found.Purchase != nil {
 		dollars = inDollars(found.Purchase.Premium().For(g.RuntimeOrGuess()))
 	}
-	if g.Runtime > 0 {
+	if g.ExpectedRuntime > 0 {
 		return dollars + pc.nodes.Spent - c.spent
 	}
 	for _, n := range pc.nodes.RunningOnlyFor(found.Placed) {

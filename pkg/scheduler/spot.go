@@ -214,7 +214,7 @@ const assumedCheckpoints = 8
 
 // spotHorizon returns the time for which a gang is expected to keep the kind of nodes on which it starts.
 func spotHorizon(g *gang.Info) time.Duration {
-	return cmp.Or(g.Runtime, max(g.RuntimeOrGuess(), assumedCheckpoints*g.CheckpointInterval))
+	return cmp.Or(g.ExpectedRuntime, max(g.RuntimeOrGuess(), assumedCheckpoints*g.CheckpointInterval))
 }
 
 // shunningTrial is the result of placing an item without the nodes that its pods shun.

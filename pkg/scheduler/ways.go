@@ -152,7 +152,7 @@ func (ru *rules) mayUse(item *queue.Item, w way) bool {
 func mayWaitForUnshared(item *queue.Item) bool {
 	g := item.Gang
 	isFirstStart := item.Unit == nil && len(g.Running) == 0 && g.RestartOf == nil
-	return isFirstStart && g.Runtime > 0 && !g.NonPreemptible
+	return isFirstStart && g.ExpectedRuntime > 0 && !g.NonPreemptible
 }
 
 // scope selects the ways that make sense on some occasion. It never changes their order.

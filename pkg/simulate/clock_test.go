@@ -21,3 +21,10 @@ func TestRunUntilReportsRestlessCluster(t *testing.T) {
 		t.Error("time passed although every plan had steps")
 	}
 }
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

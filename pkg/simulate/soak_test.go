@@ -28,7 +28,7 @@ const (
 // bound returns the limit of a structure that grows until it reaches one, and 0 for all others. It only looks at the end
 // of the path, because several parts of the cache may point to the same structure.
 func bound(path string) int {
-	for suffix, limit := range map[string]int{"fit.answers": 1 << 16, ".memory.Series": 500, "history.records": 2000} {
+	for suffix, limit := range map[string]int{"fit.answers": 1 << 16, "history.records": 2000} {
 		if strings.HasSuffix(path, suffix) {
 			return limit
 		}
@@ -114,7 +114,6 @@ func (c *churn) reference() time.Duration {
 // sizes returns the lengths of what lives as long as the process.
 func (c *churn) sizes() map[string]int {
 	state := c.manager.cache.SavedState(c.Now)
-	state.Series = nil // These take months to reach their bound, which is checked separately.
 	saved, err := state.Encode()
 	c.check(err)
 	sizes := map[string]int{"goroutines": runtime.NumGoroutine(), "KiB of saved state": len(saved) >> 10}

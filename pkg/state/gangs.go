@@ -57,7 +57,6 @@ func (b *gangBuilder) addGangs() []*snapshot.Gang {
 	b.dropEmptyWorkloads(changed)
 	b.last.gangs = update(b.last.gangs, removed, added, gangName)
 	b.snapshot.Gangs = b.last.gangs
-	b.history.memory.ObserveRuns(b.snapshot, removed, added, b.seriesKey)
 	b.history.memory.ObserveReplicas(b.snapshot, removed)
 	b.snapshot.Admissions = b.history.memory.Admissions(b.snapshot)
 	for _, g := range removed {

@@ -38,8 +38,6 @@ type Info struct {
 	// to create by itself.
 	NotCreated map[string]int
 
-	Runtime time.Duration // This is the result of LikelyRuntime.
-
 	HasMinimum bool // The whole minimum is running.
 	Settled    bool // There is nothing left to schedule.
 	// Started is true if the gang is not settled but already under way. For example, some of its pods run, or capacity was vacated or
@@ -105,9 +103,6 @@ func New(g *snapshot.Gang) *Info {
 	}
 	i.linkUnits()
 	slices.SortStableFunc(i.Missing, func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) })
-	if g.ExpectedRuntime > 0 || g.EarlierRuntimes[0] > 0 {
-		i.Runtime = LikelyRuntime(g)
-	}
 	i.MayPreempt = !g.NeverPreempts && g.Preemptions < maxPreemptions
 	i.MissingRequest = Sum(i.Missing)
 	// Pods can request more than their template, for example because of a LimitRange or an injected sidecar.

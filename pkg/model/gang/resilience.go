@@ -75,7 +75,7 @@ func (i *Info) SafeMinimum(grp *snapshot.Subgroup) int {
 }
 
 func (i *Info) resilienceOfWork() Resilience {
-	saves, isShort := i.CheckpointInterval > 0 || i.savesOnNotice(), i.Runtime > 0 && i.Runtime <= maxShortRuntime
+	saves, isShort := i.CheckpointInterval > 0 || i.savesOnNotice(), i.ExpectedRuntime > 0 && i.ExpectedRuntime <= maxShortRuntime
 	switch {
 	case !saves && !isShort:
 		return Unsaved
@@ -97,8 +97,8 @@ func (i *Info) WorkAtRisk() time.Duration {
 	switch {
 	case i.savesOnNotice():
 		return i.CheckpointTime
-	case i.CheckpointInterval > 0 && i.Runtime > 0:
-		return min(i.CheckpointInterval, i.Runtime)
+	case i.CheckpointInterval > 0 && i.ExpectedRuntime > 0:
+		return min(i.CheckpointInterval, i.ExpectedRuntime)
 	}
-	return max(i.CheckpointInterval, i.Runtime)
+	return max(i.CheckpointInterval, i.ExpectedRuntime)
 }

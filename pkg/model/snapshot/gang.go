@@ -203,7 +203,6 @@ type Lifetime struct {
 	ExpectedRuntime time.Duration // ExpectedRuntime is the longest runtime according to the owner's spec, or 0 if it is unknown.
 	EndsByDeadline  bool          // EndsByDeadline is true if ExpectedRuntime is a deadline at which the gang is stopped.
 	ExpectedEnd     time.Time     // ExpectedEnd is the latest time at which the running gang ends, or zero if that is unknown.
-	EarlierRuntimes Runtimes      // EarlierRuntimes holds the runtimes of the same work that were known when the gang was created.
 
 	// CheckpointTime is how long the gang needs to save its work before a drain. It is 0 if the gang saves nothing.
 	CheckpointTime time.Duration
@@ -434,6 +433,3 @@ func (p *Pod) Exists() bool { return p.UID != "" }
 
 // IsUnmanaged reports whether the pod uses GPUs that another scheduler has allocated to it.
 func (p *Pod) IsUnmanaged() bool { return p.Gang == "" && !p.BelongsToNode && p.Request.MilliGPU > 0 }
-
-// Runtimes lists how long the last runs of the same work took, starting with the most recent. Unknown entries are 0.
-type Runtimes [3]time.Duration

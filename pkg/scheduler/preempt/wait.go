@@ -131,7 +131,7 @@ func ReclaimsFrom(queues *queue.Tree, g *gang.Info, v *Victim, now time.Time) ti
 	if v.Gang.Restarts < maxRestarts || !v.Whole {
 		return from
 	}
-	if end := cmp.Or(v.Started, now).Add(cmp.Or(v.Gang.Runtime, timeout)); end.After(from) {
+	if end := cmp.Or(v.Started, now).Add(cmp.Or(v.Gang.ExpectedRuntime, timeout)); end.After(from) {
 		return end
 	}
 	return from

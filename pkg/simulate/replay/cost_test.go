@@ -36,17 +36,12 @@ func checkNear(t *testing.T, what string, got, want float64) {
 func TestPackingByEnd(t *testing.T) {
 	// The node of a has one free GPU for an hour, and that of b has two for ten hours.
 	const twoNodes = "a,200000,3600,3,3600\nfill,200000,900,1,900\nb,200600,36000,2,36000\n"
-	const earlier = "c-1,0,36000,1,\nc-2,50000,36000,1,\n"
 	for name, c := range map[string]struct {
 		jobs    string
 		dollars float64
 	}{
 		"declared": {twoNodes + "c,201800,30000,1,30000", 1.15 + 10.15},
 		"unknown":  {twoNodes + "c,201800,36000,1,", 1.15 + 10.42}, // It joins the work that will run longest.
-		"learned": {earlier + "c-3,100000,36000,1,\n" + twoNodes + "c-4,201800,30000,1,",
-			3*10.15 + 1.15 + 10.15},
-		"erratic": {earlier + "c-3,100000,3600,1,\n" + twoNodes + "c-4,201800,36000,1,",
-			2*10.15 + 1.15 + 1.15 + 10.42},
 		"own node": {"a,0,3600,2,3600\nfill,0,900,2,900\nb,600,3600,2,3600\nc,1800,36000,4,36000",
 			2*1.15 + 10.15},
 		"too short for an own node": {"a,0,3600,2,3600\nfill,0,900,2,900\nb,600,3600,2,3600\nc,1800,600,4,600",

@@ -91,7 +91,6 @@ type Gang struct {
 	minimum             minimum           `unsaved:"the annotations of the pods have it, or else Minimum"`
 	groupGoneAt         time.Time         `unsaved:"a new leader waits once more for the placement group to come back"`
 	wasComplete         bool              `unsaved:"it matters only below the minimum, where PartlyBound says the opposite"`
-	run                 *run              `unsaved:"it follows from the start times of the pods, and from Series"`
 	volumes             awaitedVolumes    `unsaved:"it describes a bind, which ends with the process"`
 	lostPods, preempted preemptionDetails `unsaved:"they are large, and only refine the numbers in a message"`
 }

@@ -55,8 +55,8 @@ type Memory struct {
 	Working map[string]Working `json:"working,omitempty"`
 	// ReplicaLosses is the field of the same name in snapshot.Snapshot.
 	ReplicaLosses map[string]time.Time `json:"replicaLosses,omitempty"`
-	// Series holds the runtimes of recurring GPU workloads that declare no runtime.
-	Series map[string]Series `json:"series,omitempty"`
+	// Series is only passed on, so that a release which learns runtimes finds them again after a rollback.
+	Series map[string]formerSeries `json:"series,omitempty"`
 
 	// These lists come from the last plan. They are replaced and never modified.
 	Promises        []snapshot.Promise        `json:"promises,omitempty"`
