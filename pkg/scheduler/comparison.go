@@ -109,7 +109,7 @@ func (pc *pricer) unsharedNodesCostLess(item *queue.Item, dollars float64) bool 
 func (pc *pricer) evictionMaySave(c *comparison, w way, refusal *facts.Result) bool {
 	switch {
 	case c.best.Reason != plan.WaitingForNodes: // A search for victims has found the cheapest ones, unless they had to fit elsewhere.
-		return c.best.Relocated && w.gentle == c.way.gentle
+		return pc.rules.isUrgent(c.item.Gang) && c.best.Relocated && w.gentle == c.way.gentle
 	case w.upTo != placement.Terminating: // The item waits for a boot either way.
 		return c.best.LaterVictims == nil && pc.anyWorkIsStranded()
 	case pc.rules.isUrgent(c.item.Gang):

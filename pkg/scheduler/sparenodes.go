@@ -36,7 +36,6 @@ func (fl *fleet) keepOrTerminateNodes() {
 	fl.placeForRetry()
 	room := fl.makeRoom()
 	spare := fl.keepSpareCapacity()
-	fl.releaseRelievedNodes(&spare)
 	fl.plan.Buffers, fl.plan.KeptFor = spare.buffers, spare.keptFor
 	for n := range fl.turns.chooser.holds.heldNodes(nil) {
 		spare.kept[n.Name] = true
@@ -115,21 +114,6 @@ func (fl *fleet) fillSpare(order []int) spareNodes {
 	maps.Copy(spare.kept, fl.usedNodes())
 	spare.buffers = slices.DeleteFunc(spare.buffers, func(s plan.BufferStatus) bool { return s.Default && s.Pods == 0 })
 	return spare
-}
-
-// releaseRelievedNodes stops keeping the nodes of the automatic spare GPUs for which other idle nodes can stand in.
-func (fl *fleet) releaseRelievedNodes(spare *spareNodes) {
-	for _, buffer := range fl.snapshot.Buffers {
-		if !buffer.KeepsIdleNodes {
-			continue
-		}
-		for _, n := range fl.market.RelievedNodes(buffer, spare.kept) {
-			if spare.keptFor[n.Name] == "" {
-				delete(spare.kept, n.Name)
-				delete(spare.kept, n.InstanceID)
-			}
-		}
-	}
 }
 
 // keepWarm records the nodes that the warm minimums keep. It returns the purchases that they need, and whether the existing nodes are too

@@ -149,17 +149,3 @@ func (s *search) cheaperSet(p needyPod, one *Victim, refused []*Victim) []*Victi
 	}
 	return best.victims
 }
-
-// hasLargerAlternative reports whether a victim that serves several of the preemptor's pods may cost less than one like v for each. It
-// looks only at the next few victims of the same queue.
-func (s *search) hasLargerAlternative(v *Victim) bool {
-	if len(s.Pods) == 1 || len(s.Pods) > maxRearranged || v.Request.MilliGPU == 0 {
-		return false
-	}
-	next := s.candidates(s.index.byQueue[v.Gang.Queue])
-	return slices.ContainsFunc(next[:min(len(next), maxSets)], func(o *Victim) bool {
-		useful := min(o.Request.MilliGPU, s.Request.MilliGPU)
-		hasEqualRanks := slices.Equal(o.cost[:gpuWork], v.cost[:gpuWork])
-		return hasEqualRanks && useful > v.Request.MilliGPU && o.cost[gpuWork]/useful < int64(v.timeLostAt(s.Now).Seconds())
-	})
-}

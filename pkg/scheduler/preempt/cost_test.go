@@ -59,11 +59,6 @@ func TestOrderOfVictims(t *testing.T) {
 			aged(time.Minute, f.running("b", "x", 1, n))
 			aged(time.Minute, f.running("c", "y", 1, n))
 		}, []int64{2}, "b-0 c-0"},
-		"one gang for all pods if it loses less than one for each": {func(f fixture) {
-			f.running("a", "x", 1, f.node("n1", 1))
-			f.running("b", "x", 1, f.node("n2", 1))
-			aged(40*time.Minute, f.running("c", "x", 2, f.node("n3", 2)))
-		}, []int64{1, 1}, "c-0"},
 		"an old gang with checkpoints before a younger one without": {func(f fixture) {
 			f.running("a", "x", 1, f.node("n1", 1))
 			aged(9*time.Hour, f.running("b", "x", 1, f.node("n2", 1))).CheckpointInterval = time.Minute

@@ -43,8 +43,7 @@ func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) b
 				return err == nil, err
 			}
 			// In the last round, a later option may come from a team that was above its quota before this search began.
-			mayCostMore := s.round == allTeams || (len(victims) == 1 && s.hasLargerAlternative(victims[0]))
-			if !yield(placement.Option{Apply: evict, MayCostMore: mayCostMore}) {
+			if !yield(placement.Option{Apply: evict, MayCostMore: s.round == allTeams}) {
 				return false
 			}
 		}
