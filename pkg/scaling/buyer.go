@@ -7,7 +7,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scaling/workers"
 )
 
 // Add places some of the gang's pods, and adds the new nodes that they need to the purchase. If that is not possible, it changes nothing
@@ -31,7 +30,7 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
 		setbacks: map[role]*setback{}, shared: map[role][]string{},
 	}
-	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0]) && !workers.RestoresSafeMinimum(p.Snapshot, p.Nodes, p.gang, pods[0])
+	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
 		for k := range b.choices {
 			b.choices[k].turn = p.turnOf(&b.choices[k].Offer, p.gang.PodSetHash, p.gang.Created)

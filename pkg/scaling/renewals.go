@@ -51,10 +51,10 @@ func (p *Purchase) owner() snapshot.ObjectRef {
 }
 
 // Replace makes the purchase one of successors for a node. earlier counts the requests that this decision already has for that node.
-func (p *Purchase) Replace(n *snapshot.Node, earlier int, savesMoney bool) {
+func (p *Purchase) Replace(n *snapshot.Node, earlier int, canWait bool) {
 	p.replaces, p.attempts = n, p.Snapshot.WarmPurchaseAttempts[p.refOfNode(n).UID]+int32(earlier) //nolint:gosec // limited by the pods of a node
 	p.offers = slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool {
-		return o.Group.NeedsPods || (savesMoney && p.Snapshot.Now.Before(p.trustedFrom(&o)))
+		return o.Group.NeedsPods || (canWait && p.Snapshot.Now.Before(p.trustedFrom(&o)))
 	})
 }
 

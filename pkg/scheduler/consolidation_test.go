@@ -18,6 +18,7 @@ func TestConsolidation(t *testing.T) {
 		want   []string
 	}{
 		"pod above the minimum":         {func(*testCluster) {}, evicted},
+		"another GPU model":             {func(c *testCluster) { c.NodeGroups[0].GPUModel = "L4" }, evicted},
 		"node below the minimum price":  {func(c *testCluster) { c.Limits.MinConsolidationPrice = 5 * dollar }, nil},
 		"consolidation disabled":        {func(c *testCluster) { c.Limits.MinConsolidationPrice = 0 }, nil},
 		"gang at its minimum":           {func(c *testCluster) { c.Gangs[0].Groups[0].Min = 2 }, nil},
@@ -50,7 +51,7 @@ func TestConsolidation(t *testing.T) {
 			c.Limits.MinConsolidationPrice = 2 * dollar
 			g := c.addGang("wide", "q", train, 1, 2, 1, 0)
 			for k := range g.Members {
-				c.Nodes[k].IdleSince = time.Time{}
+				c.Nodes[k].IdleSince, g.Members[k].Ready = time.Time{}, true
 			}
 			test.change(c)
 			if diff := cmp.Diff(test.want, c.shortSteps()); diff != "" {
@@ -71,7 +72,7 @@ func TestConsolidationOfSinglePods(t *testing.T) {
 			c.Limits.MinConsolidationPrice = dollar
 			for k, name := range []string{"one", "two"} {
 				g := c.addGang(name, "q", train, 1, 1, k)
-				c.Nodes[k].IdleSince = time.Time{}
+				c.Nodes[k].IdleSince, g.Members[0].Ready = time.Time{}, true
 				if head {
 					g.Ray.Cluster = snapshot.ObjectRef{UID: name}
 				}

@@ -18,7 +18,8 @@ func (rn *renewer) findParts(r *renewal) plan.NodeObstacle {
 	}
 	var skipped plan.NodeObstacle
 	for _, p := range r.node.Pods {
-		if (p.BelongsToNode && p.BlocksNodeRemoval == "") || rn.leaves(p, r) {
+		mayStay := (p.BelongsToNode && p.BlocksNodeRemoval == "") || (r.leavesSpot && !rn.belongsOnDemand(p))
+		if mayStay || rn.leaves(p, r) {
 			continue
 		}
 		v, obstacle := rn.partWith(p, r)
@@ -78,6 +79,10 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 		return nil, plan.NotSettled
 	case g.StaysUp:
 		v, obstacle = rn.partOfService(g, p, r)
+	case r.buysNothing():
+		if k := slices.IndexFunc(r.consolidated, func(o *preempt.Victim) bool { return slices.Contains(o.Pods, p) }); k >= 0 {
+			v = r.consolidated[k]
+		}
 	case r.isEnding && (!r.node.AwaitsSuccessor || !rn.snapshot.AwaitsSuccessors(g.Gang)):
 	case r.isEnding && (g.IsSinglePod() || (g.RunsRayJob() && !canLeaveAlone(g, p))):
 		v = preempt.WholeOf(g)
@@ -86,12 +91,13 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 	case rn.mayRestart(g, p, r):
 		v = preempt.WholeOf(g)
 	}
+	isNeeded := func(o *snapshot.Pod) bool { return !isDispensable(g, o) && (isRayWorker(g, o) || !r.buysNothing()) }
 	switch {
 	case obstacle != "":
 		return nil, obstacle
 	case v == nil || (!r.isEnding && !rn.preemption.MayMove(v)):
 		return nil, plan.WouldNotSurvive
-	case !v.Whole && !r.isEnding && slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return !isDispensable(g, o) }):
+	case !v.Whole && !r.isEnding && slices.ContainsFunc(v.Pods, isNeeded):
 		return nil, plan.WouldNotSurvive
 	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return o.IsPinned }):
 		return nil, plan.IsProtected
@@ -143,7 +149,7 @@ func (rn *renewer) mayRestart(g *gang.Info, p *snapshot.Pod, r *renewal) bool {
 }
 
 func (rn *renewer) isConsolidated(g *gang.Info, r *renewal) bool {
-	return r.saving > 0 && rn.fleet.isExpensive(r.node) && g.IsSinglePod() && !g.NonPreemptible && !g.LacksQuota &&
+	return r.saving > 0 && rn.isExpensive(r.node) && g.IsSinglePod() && !g.NonPreemptible && !g.LacksQuota &&
 		g.Running[0].BlocksNodeRemoval == ""
 }
 

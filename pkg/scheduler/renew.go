@@ -28,7 +28,7 @@ const (
 	maxRestartedPods = 256
 )
 
-// renewer replaces the nodes that are outdated, about to go, or needlessly expensive.
+// renewer replaces the nodes that are outdated, about to go, needlessly expensive, or too unreliable for a service.
 type renewer struct {
 	*decision
 	turns  *turns
@@ -45,6 +45,8 @@ type renewer struct {
 	leaving map[*snapshot.Pod]bool
 	// requests buys the successors of one node. The next decision sees them, and may buy for the next node.
 	requests []plan.Step
+	// offSpot caches belongsOnDemand by the queue and the class of a pod.
+	offSpot map[[2]string]bool
 	// services has the gangs of each service. It is nil until it is needed.
 	services map[string][]*gang.Info
 	// skipped has the outcomes that stand for the gangs without a turn of their own. It is set together with services.
@@ -59,6 +61,10 @@ type renewal struct {
 	isEnding bool
 	// saving is per hour. It is 0 unless money is the reason.
 	saving snapshot.Dollars
+	// leavesSpot is true if only the services that have not asked for Spot leave the node.
+	leavesSpot bool
+	// consolidated is nil unless the renewal buys nothing. It then has the work that the settings for consolidation allow to move.
+	consolidated []*preempt.Victim
 	// hasBegun is true if successors have recently been bought.
 	hasBegun bool
 
@@ -69,14 +75,23 @@ type renewal struct {
 	moves []facts.Eviction
 }
 
+func (r *renewal) buysNothing() bool { return r.consolidated != nil }
+
+func (r *renewal) report(obstacle plan.NodeObstacle) plan.OldNode {
+	return plan.OldNode{Name: r.node.Name, Saving: r.saving, LeavesSpot: r.leavesSpot, Obstacle: obstacle}
+}
+
 // renew takes the next step for each node that should be replaced. It comes after the turns, so waiting work always goes first.
 func (rn *renewer) renew() {
-	if rn.market == nil || rn.snapshot.Limits.KeepsOutdatedNodes {
+	if rn.market == nil {
 		return
 	}
 	var overdue []*renewal
 	checkpoint := rn.journal.Checkpoint()
 	for _, r := range rn.candidates() {
+		if slices.ContainsFunc(rn.active, func(o *renewal) bool { return o.node == r.node }) { // A node can have several reasons to go.
+			continue
+		}
 		before := rn.journal.Checkpoint()
 		obstacle := rn.advance(r)
 		if obstacle == "" {
@@ -88,8 +103,8 @@ func (rn *renewer) renew() {
 		if obstacle == plan.LimitForbids && r.node.IsOverdue {
 			overdue = append(overdue, r)
 		}
-		if obstacle != notCheaper {
-			rn.plan.OldNodes = append(rn.plan.OldNodes, plan.OldNode{Name: r.node.Name, Saving: r.saving, Obstacle: obstacle})
+		if obstacle != notCheaper && !r.buysNothing() {
+			rn.plan.OldNodes = append(rn.plan.OldNodes, r.report(obstacle))
 		}
 	}
 	rn.journal.Rollback(checkpoint) // Most of the pods keep running for now.
@@ -136,7 +151,10 @@ func (rn *renewer) advance(r *renewal) plan.NodeObstacle {
 	if isWarm {
 		return rn.renewWarm(r)
 	}
-	if rn.trials++; rn.trials > maxRenewalTrials || rn.isTruncated() {
+	if !r.buysNothing() { // Consolidation has its own limit.
+		rn.trials++
+	}
+	if rn.trials > maxRenewalTrials || rn.isTruncated() {
 		return rn.tryNextMinute(plan.AwaitsTurn)
 	}
 	return rn.findSuccessors(r)

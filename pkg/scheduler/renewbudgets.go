@@ -43,7 +43,7 @@ func (rn *renewer) policyOf(n *snapshot.Node) *snapshot.DisruptionPolicy {
 func (rn *renewer) emptiedNodesIn(pool string, renewals ...*renewal) (nodes int) {
 	for _, r := range renewals {
 		for _, n := range r.emptied {
-			isReplaced := r.saving > 0 || isOutdated(n) // A job returns to its other nodes.
+			isReplaced := r.saving > 0 || r.leavesSpot || isOutdated(n) // A job returns to its other nodes.
 			if policy := rn.policyOf(n); isReplaced && policy != nil && policy.NodePool == pool {
 				nodes++
 			}

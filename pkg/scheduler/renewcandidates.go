@@ -13,8 +13,42 @@ import (
 // maintenanceLead is how long before a scheduled drain the services on a node get other nodes.
 const maintenanceLead = time.Hour
 
-// candidates returns the nodes that should be replaced, in the order in which they get their turn.
+// candidates returns the renewals to try, in the order in which they get their turn.
 func (rn *renewer) candidates() (all []*renewal) {
+	rn.leaving, rn.offSpot = map[*snapshot.Pod]bool{}, map[[2]string]bool{}
+	if !rn.snapshot.Limits.KeepsOutdatedNodes {
+		all = slices.Concat(rn.oldNodes(), rn.unsafeNodes(), rn.expensiveNodes())
+	}
+	if len(all) > maxRenewalTrials { // Nodes whose trials always fail must not keep the others from being tried.
+		first := int(rn.now.Unix()/60) * maxRenewalTrials % len(all)
+		all = slices.Concat(all[first:], all[:first])
+	}
+	for _, r := range all {
+		earlier := rn.snapshot.Renewals[r.node.Name]
+		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.givenUpAt(r, earlier)))
+	}
+	all = append(rn.sparableNodes(), all...)
+	slices.SortStableFunc(all, func(a, b *renewal) int { return rn.rank(a) - rn.rank(b) })
+	return all
+}
+
+// rank puts the renewals first that are under way, and those last that only save money.
+func (rn *renewer) rank(r *renewal) int {
+	switch {
+	case r.hasBegun:
+		return 0
+	case slices.ContainsFunc(r.node.Pods, func(p *snapshot.Pod) bool { return p.GoesSoon() || rn.victims.IsEvicted(p) }):
+		return 1
+	case r.isEnding:
+		return 2
+	case r.saving == 0:
+		return 3
+	}
+	return 4
+}
+
+// oldNodes returns the nodes that are outdated or about to go.
+func (rn *renewer) oldNodes() (all []*renewal) {
 	for _, n := range rn.nodes.Notable {
 		g := rn.snapshot.NodeGroup(n.Group)
 		_, isWarm := rn.warm[n]
@@ -26,24 +60,36 @@ func (rn *renewer) candidates() (all []*renewal) {
 			all = append(all, &renewal{node: n, group: g})
 		}
 	}
-	if all = append(all, rn.expensiveNodes()...); len(all) == 0 {
-		return nil
-	}
-	rn.leaving = map[*snapshot.Pod]bool{}
-	if len(all) > maxRenewalTrials { // Nodes whose trials always fail must not keep the others from being tried.
-		first := int(rn.now.Unix()/60) * maxRenewalTrials % len(all)
-		all = slices.Concat(all[first:], all[:first])
-	}
-	for _, r := range all {
-		earlier := rn.snapshot.Renewals[r.node.Name]
-		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.givenUpAt(r, earlier)))
-	}
-	rank := func(r *renewal) int {
-		isDraining := slices.ContainsFunc(r.node.Pods, func(p *snapshot.Pod) bool { return p.GoesSoon() || rn.victims.IsEvicted(p) })
-		return slices.Index([]bool{r.hasBegun, isDraining, r.isEnding, r.saving == 0, true}, true)
-	}
-	slices.SortStableFunc(all, func(a, b *renewal) int { return rank(a) - rank(b) })
 	return all
+}
+
+// unsafeNodes returns the Spot nodes that services have taken because nothing else could be had.
+func (rn *renewer) unsafeNodes() (all []*renewal) {
+	for _, g := range rn.snapshot.NodeGroups {
+		if !g.IsSpot() || !scaling.MayShrink(g) {
+			continue
+		}
+		for k := range g.Instances {
+			if n := rn.nodes.ByName[g.Instances[k].Node]; n != nil && n.JustWorks() && slices.ContainsFunc(n.Pods, rn.belongsOnDemand) {
+				all = append(all, &renewal{node: n.Node, group: g, leavesSpot: true})
+			}
+		}
+	}
+	return all
+}
+
+// belongsOnDemand reports whether a pod is part of a service for which neither its owner nor an administrator has asked for Spot.
+func (rn *renewer) belongsOnDemand(p *snapshot.Pod) bool {
+	g := rn.gangs[p.Gang]
+	if g == nil || !g.StaysUp {
+		return false
+	}
+	key := [2]string{g.Queue, p.Class}
+	if _, isKnown := rn.offSpot[key]; !isKnown {
+		choice, policy := rn.trialPurchase(g).SpotChoiceFor(p, false), rn.snapshot.SpotPolicyOf(rn.queues.Path(g.Queue))
+		rn.offSpot[key] = choice.HasBoth && !choice.ListsSpotFirst && policy != snapshot.SpotCheapest
+	}
+	return rn.offSpot[key]
 }
 
 // worksOn reports whether a node keeps running its pods for the time being. It may be cordoned.
@@ -110,6 +156,9 @@ func (rn *renewer) expensiveNodes() (all []*renewal) {
 			if n == nil || g.Instances[k].Reserved || !n.JustWorks() {
 				continue
 			}
+			if g.IsSpot() && slices.ContainsFunc(n.Pods, rn.belongsOnDemand) { // It is among the unsafeNodes.
+				continue
+			}
 			l, largest := rn.loadOf(n.Node)
 			saving, isKnown := savings[l]
 			if !isKnown && largest != nil {
@@ -148,15 +197,18 @@ func (rn *renewer) loadOf(n *snapshot.Node) (l load, largest *snapshot.Pod) {
 // suitsSpot reports whether the successor of a running pod could choose a Spot node.
 func (rn *renewer) suitsSpot(g *gang.Info, p *snapshot.Pod) bool {
 	switch {
+	case g.StaysUp:
+		return !rn.belongsOnDemand(p)
 	case g.ResilienceOf(p.Group, false).SuitsSpot():
 		return true
 	case !g.ResilienceOf(p.Group, true).SuitsSpot():
 		return false
 	}
-	lacking := g.SafeMinimum(g.Group(p.Group))
+	lacking := g.Group(p.Group).Min // A move must not put the minimum of a job at risk.
 	for k := 0; k < len(g.Running) && lacking > 0 && len(g.Running) > g.MinMember(); k++ {
 		o := g.Running[k]
-		if n := rn.nodes.ByName[o.Node]; n != nil && o.Group == p.Group && o.Node != p.Node && !rn.snapshot.IsSpot(n.Node) {
+		isPeerThatStays := o.Group == p.Group && o.Node != p.Node && !rn.leaving[o]
+		if n := rn.nodes.ByName[o.Node]; n != nil && isPeerThatStays && !rn.snapshot.IsSpot(n.Node) {
 			lacking--
 		}
 	}

@@ -27,7 +27,7 @@ const notCheaper plan.NodeObstacle = "no other nodes cost less"
 func (rn *renewer) obstacleOfAge(r *renewal) plan.NodeObstacle {
 	for _, v := range r.parts {
 		least := max(r.group.ScaleDownAfterIdle, rn.queues.Of(v.Gang.Queue).MinRuntime)
-		if !v.Gang.StaysUp {
+		if !v.Gang.StaysUp || r.buysNothing() {
 			least = max(least, minConsolidationAge)
 		}
 		if policy := r.group.Disruption; policy != nil && r.saving > 0 {
@@ -35,6 +35,12 @@ func (rn *renewer) obstacleOfAge(r *renewal) plan.NodeObstacle {
 		}
 		if v.Started.IsZero() || !rn.hasPassed(v.Started.Add(least)) {
 			return plan.JustStarted
+		}
+		movedToday := func(p *snapshot.Pod) bool {
+			return !rn.hasPassed(rn.snapshot.MovedPods[p.UID].Add(snapshot.RestAfterMove))
+		}
+		if isReplica := v.Gang.StaysUp || !v.Whole; isReplica && r.saving > 0 && slices.ContainsFunc(v.Pods, movedToday) {
+			return plan.JustMoved
 		}
 		endsSoon := gang.Remaining(v.Gang.Gang, v.Pods[0], rn.now) < max(time.Hour, outdatedMargin*rn.preemption.TimeLostByMove(v))
 		if r.saving == 0 && !r.hasBegun && !v.Gang.StaysUp && endsSoon {
@@ -56,12 +62,15 @@ func (rn *renewer) notYetWorthIt() plan.NodeObstacle {
 // paysOff reports whether an hourly saving outweighs the work that a renewal loses, and the given cost of its overlap. The margin applies
 // only at the beginning, so that a later decision does not give up the nodes that were bought.
 func (rn *renewer) paysOff(r *renewal, saving, overlap snapshot.Dollars) bool {
+	if rn.isAskedFor(r) {
+		return true
+	}
 	cost, remaining := inDollars(overlap), time.Duration(0)
 	onNode := rates{node: r.node.Allocatable, hourly: inDollars(r.group.PriceIn(r.node.Zone))}
 	for _, v := range r.parts {
 		largest := slices.MaxFunc(v.Pods, func(a, b *snapshot.Pod) int { return a.Request.Compare(b.Request) })
 		remaining = max(remaining, gang.Remaining(v.Gang.Gang, largest, rn.now))
-		cost += onNode.ofLoss(v.AtStake.Dominant().Only(v.AtStake), rn.preemption.TimeLostByMove(v))
+		cost += onNode.of(v.AtStake.Dominant().Only(v.AtStake), rn.preemption.TimeLostByMove(v))
 	}
 	if !r.hasBegun {
 		cost *= savingMargin
@@ -79,13 +88,16 @@ func (rn *renewer) obstacleOfPrice(r *renewal, t *trial) plan.NodeObstacle {
 		}
 	}
 	for _, n := range t.nodes {
-		if !n.RunsWork() {
+		if isFree := n.RunsWork() || (r.buysNothing() && rn.market.Limits.IsPaidAnyway(n)); !isFree {
 			after += prices.PriceOfNode(n.Node)
 		}
 		if n.Availability == placement.Purchased {
 			risk -= prices.PriceOfNode(n.Node)
 			overlap += prices.PriceOfNode(n.Node).For(rn.snapshot.NodeGroup(n.Group).ExpectedBootTime)
 		}
+	}
+	if r.buysNothing() { // Only a node with successors is terminated at once.
+		overlap = before.For(r.group.ScaleDownAfterIdle)
 	}
 	for _, p := range t.purchases {
 		risk += p.HourlyPrice()

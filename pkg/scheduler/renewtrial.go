@@ -47,6 +47,9 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 			return obstacle
 		}
 	}
+	if r.buysNothing() && !rn.fleet.staysWarmWithout(r.node) {
+		return notCheaper
+	}
 	if len(t.requests) > 0 {
 		if obstacle := rn.obstacleToRequests(r, t); obstacle != "" {
 			return obstacle
@@ -59,7 +62,7 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 		areUsable = areUsable && n.Availability == placement.Free
 	}
 	for k := 0; k < len(r.parts) && areUsable; k++ {
-		reason := explain.ToReplaceNode(r.parts[k].Gang, r.node, r.saving)
+		reason := explain.ToReplaceNode(r.parts[k].Gang, r.node, r.report(""))
 		r.moves = append(r.moves, facts.Eviction{Victim: r.parts[k], Relocates: true, Destinations: t.destinations[k], Reason: reason})
 	}
 	return ""
@@ -106,16 +109,19 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 	rn.assumeEvicted(v)
 	again, pods := v.Gang.Moved(v.Pods, func(p *snapshot.Pod) bool { return rn.leaving[p] })
 	item := &queue.Item{Gang: again, Pods: pods}
-	if len(again.Missing) == 0 {
+	if len(again.Missing) == 0 && rn.suitsSpot(v.Gang, v.Pods[0]) {
 		item.Unit = &gang.Unit{}
 	}
 	if r.saving > 0 || !rn.snapshot.IsSpot(r.node) { // Pods that already run on Spot nodes may have no choice.
 		rn.spot.shunSpotForMove(item)
 	}
 	purchase := rn.newPurchase(again)
-	purchase.Replace(r.node, len(t.requests), r.saving > 0)
+	purchase.Replace(r.node, len(t.requests), r.saving > 0 || r.leavesSpot)
 	accept := func(n *placement.Node) bool { return rn.maySucceed(n, r, v, purchase) }
 	if !rn.placeOnExisting(item, r, accept) {
+		if r.buysNothing() {
+			return notCheaper
+		}
 		followers := rn.market.Followers
 		rn.market.Followers = followersAmong(parts[1:])
 		why := purchase.AddSuccessors(pods, accept)
@@ -148,19 +154,50 @@ func (rn *renewer) placeOnExisting(item *queue.Item, r *renewal, accept func(*pl
 // maySucceed reports whether a part may move to a node, which may be a template.
 func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
 	isLeft := func(o *renewal) bool { return slices.Contains(o.emptied, n.Node) }
-	if n.Node == r.node || isOutdated(n.Node) || slices.ContainsFunc(rn.active, isLeft) {
+	isToGo := isOutdated(n.Node) && !rn.snapshot.Limits.KeepsOutdatedNodes
+	if n.Node == r.node || isToGo || slices.ContainsFunc(rn.active, isLeft) {
 		return false
 	}
 	hasOwnHead := slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Request.MilliGPU == 0 })
-	if r.saving == 0 || hasOwnHead {
-		return true
-	}
 	g := rn.snapshot.NodeGroup(n.Group)
-	if g == nil { // Its price is unknown, and its autoscaler may be about to remove it.
-		return v.RunsOn(n.Name)
+	switch {
+	case r.isEnding, hasOwnHead:
+		return true
+	case rn.snapshot.IsSpot(n.Node) && rn.belongsOnDemand(v.Pods[0]):
+		return false
+	case r.saving == 0:
+		return g == nil || rn.staysFor(v, n, r) || !rn.wouldBeExpensive(n, r, v, prices)
+	case g == nil: // Its price is unknown, and its autoscaler may be about to remove it.
+		return v.RunsOn(n.Name) || (r.buysNothing() && n.Zone == r.node.Zone)
+	case !scaling.MayStandIn(g, r.group, v.Request) && !rn.isAskedFor(r):
+		return false
+	case v.Gang.StaysUp && n.RunsWork() && !rn.staysFor(v, n, r):
+		return false
+	case r.buysNothing():
+		isAwaited := n.IsVacant() && rn.snapshot.IsSuccessor(n.InstanceID)
+		return !isAwaited && (n.Zone == r.node.Zone || v.RunsOn(n.Name))
 	}
-	staysAnyway := slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return !p.BelongsToNode && !rn.leaves(p, r) })
-	return scaling.MayStandIn(g, r.group, v.Request) && (staysAnyway || scaling.IsClearlyLess(prices.PriceOfNode(n.Node), prices.PriceOfNode(r.node)))
+	return rn.staysFor(v, n, r) || scaling.IsClearlyLess(prices.PriceOfNode(n.Node), prices.PriceOfNode(r.node))
+}
+
+// staysFor reports whether a node was bought for a part, or would keep running without it. A service outlasts every job, and would then
+// pay for the job's node alone.
+func (rn *renewer) staysFor(v *preempt.Victim, n *placement.Node, r *renewal) bool {
+	keepsNode := func(p *snapshot.Pod) bool {
+		lasts := !v.Gang.StaysUp || (rn.gangs[p.Gang] != nil && rn.gangs[p.Gang].StaysUp) || !rn.market.WouldTerminate(n)
+		return lasts && !p.BelongsToNode && !rn.leaves(p, r)
+	}
+	return slices.ContainsFunc(n.Pods, keepsNode) || slices.Contains(rn.snapshot.Renewals[r.node.Name].Successors, n.InstanceID)
+}
+
+// wouldBeExpensive reports whether the work of a renewal would have to move a second time, for money, if it took an existing node.
+func (rn *renewer) wouldBeExpensive(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
+	l, largest := rn.loadOf(r.node)
+	if !rn.market.WouldTerminate(n) || v.RunsOn(n.Name) {
+		return false
+	}
+	saving, retry := prices.SavingOn(n.Node, largest, l.request.Max(v.Request).Min(n.Allocatable), l.suitsSpot)
+	return saving > 0 || !retry.IsZero()
 }
 
 // followersAmong lets a purchase leave room for the other parts of the same node.

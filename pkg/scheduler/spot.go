@@ -9,7 +9,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scaling/workers"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -63,7 +62,7 @@ func (sp *spotFilter) shunnedWhenMoved(p *snapshot.Pod) shunned {
 		return noKind
 	}
 	grp := g.Group(p.Group)
-	if g.ResilienceOf(p.Group, grp != nil && g.SafeMinimum(grp) == 0).SuitsSpot() {
+	if g.ResilienceOf(p.Group, grp != nil && grp.Min == 0).SuitsSpot() {
 		return noKind
 	}
 	return allSpot
@@ -121,7 +120,7 @@ func (sp *spotFilter) rolesOf(item *queue.Item) map[string]spotRole {
 	roles := map[string]spotRole{}
 	for _, p := range item.Pods {
 		if _, known := roles[p.Group]; !known {
-			isElastic := item.Unit != nil && !workers.RestoresSafeMinimum(sp.snapshot, sp.nodes, item.Gang, p)
+			isElastic := item.Unit != nil
 			r := spotRole{resilience: item.Gang.ResilienceOf(p.Group, isElastic)}
 			if sp.market != nil {
 				r.SpotChoice = sp.trialPurchase(item.Gang).SpotChoiceFor(p, isElastic)

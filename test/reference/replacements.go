@@ -32,13 +32,17 @@ func (d *decision) checkReplacements() {
 	}
 }
 
-// maySucceed reports whether a node has to go, or whether a request has nodes that may cost less.
+// maySucceed reports whether a node has to go, whether a service returns from Spot, or whether a request has nodes that may cost less.
 func (d *decision) maySucceed(r plan.CreateCapacityRequest, old *node) bool {
 	isCheaper := func(g *simulate.Group) bool {
 		return priceOf(g) < priceOf(old.group) || (isSpot(g) && !isSpot(old.group)) || len(g.Reservations) > 0
 	}
 	saves := slices.ContainsFunc(r.Purchases, func(part plan.RequestedNodes) bool { return isCheaper(d.world.Groups[part.Group]) })
-	return !d.world.Config.Scheduling.KeepOutdatedNodes && (old.isOutdated() || d.isEnding(old) || (old.isBilled() && saves))
+	buysSpot := slices.ContainsFunc(r.Purchases, func(part plan.RequestedNodes) bool { return isSpot(d.world.Groups[part.Group]) })
+	leavesSpot := isSpot(old.group) && !buysSpot && slices.ContainsFunc(d.gangs, func(g *gang) bool {
+		return (g.isRayService() || g.isReplica()) && slices.ContainsFunc(g.running(), func(p *pod) bool { return p.node == old })
+	})
+	return !d.world.Config.Scheduling.KeepOutdatedNodes && (old.isOutdated() || leavesSpot || d.isEnding(old) || (old.isBilled() && saves))
 }
 
 // checkMove judges a move that no other gang waits for.

@@ -78,6 +78,8 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 	switch {
 	case old.Saving > 0:
 		id, state = "expensive/", message.Format("costs about %s/h more than necessary", old.Saving)
+	case old.LeavesSpot:
+		id, state = "spot/", message.Plain("is a Spot node, and runs a service that has not asked for one")
 	case n.AwaitsSuccessor:
 		state = message.Plain("is being deleted, and counts against the disruption budget of its NodePool meanwhile")
 	case n.OutdatedSince.IsZero():

@@ -18,7 +18,7 @@ const (
 	Unsaved                            // The gang starts over, and its runtime is long or unknown.
 	Unrecoverable                      // Nothing starts the work again.
 	Supporting                         // The pods have no GPUs, but the gang's GPUs cannot work without them.
-	Serving                            // The pods are the minimum of a non-preemptible service.
+	Serving                            // The pods belong to a service. Ray chooses which workers leave, so any of them may be the last.
 	Head                               // The pod is a Ray head.
 )
 
@@ -45,10 +45,10 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 		return Head
 	case i.NeedsOnDemandNodes():
 		return Unrecoverable
+	case i.StaysUp, i.NonPreemptible && !isElastic && i.Serves():
+		return Serving
 	case isRay && isElastic && !grp.NotElastic, i.IsSpareForSpot:
 		return Replaceable
-	case i.NonPreemptible && !isElastic && i.Serves():
-		return Serving
 	}
 	r := i.resilienceOfWork()
 	if r.SuitsSpot() && !isElastic && grp.Request.MilliGPU == 0 && i.Minimum.MilliGPU > 0 {
@@ -64,14 +64,6 @@ func (i *Info) NeedsEveryWorker() bool {
 	awaitsTraining := !program.AwaitsGroupSince.IsZero() && !program.Serves && !i.Serves()
 	awaitsMainActors := program.AwaitsFragileWorkers && (!program.HasOnlyHelpers || !i.RunsRayJob())
 	return program.IsFragile || awaitsMainActors || awaitsTraining
-}
-
-// SafeMinimum returns how many pods of a subgroup choose their nodes as its minimum does. That includes the first replica of a service.
-func (i *Info) SafeMinimum(grp *snapshot.Subgroup) int {
-	if grp.Workers != nil && (i.Serves() || i.Ray.Program.Serves) {
-		return max(grp.Min, grp.Workers.Hosts)
-	}
-	return grp.Min
 }
 
 func (i *Info) resilienceOfWork() Resilience {

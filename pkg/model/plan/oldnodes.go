@@ -2,11 +2,13 @@ package plan
 
 import "github.com/capmgr/capmgr/pkg/model/snapshot"
 
-// OldNode is a node that is outdated, about to go, or needlessly expensive.
+// OldNode is a node that is outdated, about to go, needlessly expensive, or too unreliable for a service.
 type OldNode struct {
 	Name string
 	// Saving is how much less other nodes would cost per hour. It is 0 unless that is the reason to replace the node.
 	Saving snapshot.Dollars
+	// LeavesSpot is true if the reason is a service that has taken this Spot node without asking for one.
+	LeavesSpot bool
 	// Obstacle is empty while the node is being replaced.
 	Obstacle NodeObstacle
 }
@@ -18,6 +20,7 @@ type NodeObstacle string
 const (
 	AwaitsTurn        NodeObstacle = "nodes are replaced a few at a time"
 	JustStarted       NodeObstacle = "its pods have only recently started"
+	JustMoved         NodeObstacle = "a replica moves at most once a day to save money"
 	NotSettled        NodeObstacle = "a workload on it has other pods that are not ready"
 	WouldNotSurvive   NodeObstacle = "its work might not survive a move"
 	LosesTooMuch      NodeObstacle = "a move would lose more than it gains"
@@ -33,4 +36,6 @@ const (
 )
 
 // PassesByItself reports whether nobody has to act for the node to be replaced.
-func (o NodeObstacle) PassesByItself() bool { return o == "" || o == AwaitsTurn || o == JustStarted }
+func (o NodeObstacle) PassesByItself() bool {
+	return o == "" || o == AwaitsTurn || o == JustStarted || o == JustMoved
+}

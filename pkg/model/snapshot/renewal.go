@@ -59,3 +59,6 @@ func (s *Snapshot) AwaitsSuccessors(g *Gang) bool {
 	resumes := g.End == nil && !g.IsNeverRestarted && !g.FailsIfStopped()
 	return !s.Limits.KeepsOutdatedNodes && (g.StaysUp || (saves && resumes && s.Limits.MovesCheckpointedWork))
 }
+
+// RestAfterMove is how long a replica that capmgr has moved is not moved again to save money.
+const RestAfterMove = 24 * time.Hour

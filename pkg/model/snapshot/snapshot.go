@@ -92,6 +92,9 @@ type Snapshot struct {
 	ReplicaLosses map[string]time.Time
 	// Losses is keyed by Gang.ReplacedBy.
 	Losses map[string]Loss
+	// MovedPods has the time of the move for each pod that has replaced a moved one within RestAfterMove. The key is its UID.
+	MovedPods map[string]time.Time
+
 	// WastedLaunches is keyed by Gang.PodSetHash.
 	WastedLaunches map[string]WastedLaunches
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.

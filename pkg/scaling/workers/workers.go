@@ -82,7 +82,6 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 			grant = *r.grant
 		}
 		order := newScaleDownOrder(r.gang, r.group, grant.Evicted, grant.Bound)
-		order.keepSafeMinimum(r.cluster, r.gang, r.group)
 		n := order.first(r.Replicas-to, r.Replicas)
 		if cause != plan.Granted && IsStalled(r.WorkerGroup, r.now) {
 			// Idle workers are removed without waiting for pods that will never be created.

@@ -71,17 +71,14 @@ func ToSaveWork(g *gang.Info, n *snapshot.Node) message.Text {
 	return message.Format("to save its work before %s is drained at %s", message.NodeUsedBy(g.Namespace, n.Name), clock(n.DrainAt))
 }
 
-// ToConsolidate is for the pods of an expensive node.
-func ToConsolidate(g *gang.Info, n *snapshot.Node, price snapshot.Dollars) message.Text {
-	return message.Format("to terminate %s, which costs %s/h, because its pods fit elsewhere", message.NodeUsedBy(g.Namespace, n.Name), price)
-}
-
-// ToReplaceNode is for pods whose next nodes are ready. saving is 0 unless money is the reason.
-func ToReplaceNode(g *gang.Info, n *snapshot.Node, saving snapshot.Dollars) message.Text {
+// ToReplaceNode is for pods whose next nodes are ready.
+func ToReplaceNode(g *gang.Info, n *snapshot.Node, old plan.OldNode) message.Text {
 	node := message.NodeUsedBy(g.Namespace, n.Name)
 	switch {
-	case saving > 0:
-		return message.Format("to move off %s, which saves %s/h", node, saving)
+	case old.Saving > 0:
+		return message.Format("to move off %s, which saves %s/h", node, old.Saving)
+	case old.LeavesSpot:
+		return message.Format("to move off %s, which is a Spot node", node)
 	case n.OutdatedSince.IsZero():
 		return message.Format("to move off %s, which is about to go", node)
 	}

@@ -55,7 +55,7 @@ func (x *Explainer) spotUses(o *facts.Outcome) map[spotUse]*snapshot.Pod {
 			}
 			counts[grp.Name]++
 			if g := x.Snapshot.NodeGroup(c.Node.Group); g != nil && !g.OnlyReserved() {
-				uses[spotUse{grp.Name, counts[grp.Name] > o.SafeMinimum(grp), isSpot}] = c.Pod
+				uses[spotUse{grp.Name, counts[grp.Name] > grp.Min, isSpot}] = c.Pod
 			}
 		}
 	}
@@ -71,7 +71,7 @@ var resilienceClauses = map[gang.Resilience]string{
 	gang.Unsaved:          "on-demand nodes because it has neither regular checkpoints nor a known short runtime",
 	gang.Unrecoverable:    "on-demand nodes because nothing would restart its work after an interruption",
 	gang.Supporting:       "on-demand nodes for its pods without GPUs because the others depend on them",
-	gang.Serving:          "on-demand nodes for its minimum because it is a non-preemptible service",
+	gang.Serving:          "on-demand nodes because it is a service",
 	gang.Head:             "an on-demand node for its head because a Ray cluster ends with its head",
 }
 

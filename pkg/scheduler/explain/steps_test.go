@@ -29,7 +29,6 @@ func TestReasonsOfSteps(t *testing.T) {
 			"for job/vision/serve (queue team-b), because it runs below its minimum, and there is no capacity for the rest",
 		},
 		{BelowMinimum(f.Info), "because it has been below its minimum for 1m and cannot be completed"},
-		{ToConsolidate(f.Info, f.node, 4_000_000), "to terminate node gpu-1, which costs $4.00/h, because its pods fit elsewhere"},
 		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
 		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: it does not fit the free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},

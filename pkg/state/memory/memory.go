@@ -45,6 +45,8 @@ type Memory struct {
 	// StoppedControllers passes on the restarts after preemptions, and InterruptedControllers those after Spot interruptions.
 	StoppedControllers     stoppedControllers `json:"stoppedControllers,omitempty"`
 	InterruptedControllers stoppedControllers `json:"interruptedControllers,omitempty"`
+	// MovedPods is the field of the same name in snapshot.Snapshot.
+	MovedPods map[string]time.Time `json:"movedPods,omitempty"`
 	// Relocations holds the moves whose replacements are not all running yet.
 	Relocations []*relocation `json:"relocations,omitempty"`
 	// Losses is keyed by snapshot.Gang.ReplacedBy. Vacancies and NodeLosses sum it up for earlier releases.

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -61,7 +62,7 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 		}
 		now := snapshot.Relocation{Owner: r.Owner, Pods: r.pods, Destinations: r.Destinations}
 		var pending int
-		now.Replaced, pending = r.replacements(snap.Gangs)
+		now.Replaced, pending = r.replacements(snap.Gangs, m.MovedPods)
 		running := 0
 		for _, pods := range now.Replaced {
 			running += pods
@@ -75,6 +76,10 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 		}
 		return isOver
 	})
+	maps.DeleteFunc(m.MovedPods, func(_ string, at time.Time) bool { return snap.Now.Sub(at) >= snapshot.RestAfterMove })
+	if len(m.MovedPods) > 0 {
+		snap.MovedPods = maps.Clone(m.MovedPods)
+	}
 }
 
 // awaitsPodsUntil extends replacementTimeout for pods that take long to leave, for example because they save a checkpoint.
@@ -93,8 +98,9 @@ func (r *relocation) isLeaving(g *snapshot.Gang) bool {
 	return (g.ID == r.Gang || isOrphan) && slices.ContainsFunc(g.Members, (*snapshot.Pod).GoesSoon)
 }
 
-// replacements counts the owner's pods that take the place of the moved ones. The running ones are counted by subgroup.
-func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]int, pending int) {
+// replacements counts the owner's pods that take the place of the moved ones. The running ones are counted by subgroup, and are
+// added to moved.
+func (r *relocation) replacements(gangs []*snapshot.Gang, moved map[string]time.Time) (running map[string]int, pending int) {
 	running = map[string]int{}
 	for _, g := range gangs {
 		if g.ReplacedBy() != r.Owner {
@@ -108,6 +114,7 @@ func (r *relocation) replacements(gangs []*snapshot.Gang) (running map[string]in
 			case p.Node == "":
 				pending++
 			default:
+				moved[p.UID] = r.At
 				running[p.Group]++
 			}
 		}
