@@ -39,6 +39,8 @@ var (
 			"A node that is not usable by the provision timeout is unusable.", []string{"node_group", "state"}, nil)
 	nodesCost = prometheus.NewDesc("capmgr_nodes_cost_dollars_per_hour",
 		"Price of the nodes of a node group. Missing if it is unknown.", []string{"node_group"}, nil)
+	outage = prometheus.NewDesc("capmgr_node_group_outage",
+		"1 while no new node of a node group becomes usable, so that capmgr tries only single nodes. Otherwise 0.", []string{"node_group"}, nil)
 	spareCost = prometheus.NewDesc("capmgr_spare_cost_dollars_per_hour",
 		"Price of the nodes that run only for spare GPUs and CapacityBuffers.", nil, nil)
 )
@@ -58,7 +60,7 @@ type cycle struct {
 func (*cycleGauges) Describe(descs chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		lastCycleTimestamp, pendingGangs, pendingGPUs, unmanagedPods,
-		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, monthlyBudget, nodes, nodesCost, spareCost, boundGangs, failingWorkload,
+		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, monthlyBudget, nodes, nodesCost, outage, spareCost, boundGangs, failingWorkload,
 	} {
 		descs <- d
 	}
@@ -204,6 +206,11 @@ func nodeGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 		for _, state := range []string{"booting", "usable", "unusable"} {
 			gauges = append(gauges, gauge(nodes, float64(count[state]), g.Name, state))
 		}
+		var hasOutage float64
+		if g.Outage != nil {
+			hasOutage = 1
+		}
+		gauges = append(gauges, gauge(outage, hasOutage, g.Name))
 		if !g.PriceUnknown {
 			gauges = append(gauges, gauge(nodesCost, float64(g.Cost().Billed)/1e6, g.Name))
 		}

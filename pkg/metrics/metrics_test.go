@@ -52,7 +52,7 @@ func exampleCycle() (*snapshot.Snapshot, *plan.Plan) {
 			}},
 		},
 		NodeGroups: []*snapshot.NodeGroup{
-			{Name: "g5", Price: 1_500_000, ProvisionTimeout: 15 * time.Minute, Instances: []snapshot.Instance{
+			{Name: "g5", Price: 1_500_000, Outage: &snapshot.Outage{}, ProvisionTimeout: 15 * time.Minute, Instances: []snapshot.Instance{
 				{ID: "i-1", Node: "usable", Launched: now.Add(-time.Hour)},
 				{ID: "i-2", Node: "cordoned", Launched: now.Add(-time.Minute)},
 				{ID: "i-3", Node: "starting", Launched: now.Add(-time.Minute)},
@@ -88,6 +88,10 @@ func TestGauges(t *testing.T) {
 # HELP capmgr_last_scheduling_cycle_timestamp_seconds Unix time at which the last completed scheduling cycle started.
 # TYPE capmgr_last_scheduling_cycle_timestamp_seconds gauge
 capmgr_last_scheduling_cycle_timestamp_seconds 1.8e+09
+# HELP capmgr_node_group_outage 1 while no new node of a node group becomes usable, so that capmgr tries only single nodes. Otherwise 0.
+# TYPE capmgr_node_group_outage gauge
+capmgr_node_group_outage{node_group="g5"} 1
+capmgr_node_group_outage{node_group="onprem"} 0
 # HELP capmgr_nodes Nodes of a node group by state: booting, usable or unusable. A node that is not usable by the provision timeout is unusable.
 # TYPE capmgr_nodes gauge
 capmgr_nodes{node_group="g5",state="booting"} 2

@@ -57,7 +57,7 @@ func (b Backoff) Active() bool { return !b.Until.IsZero() }
 // That zone must get its turn once the quota is free again. The pause after the partial launch is extended to allow for this, because
 // otherwise the same partial launch would come first every time.
 func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Time {
-	end := latest(f.Last.Add(pauseAfter(f)), earliestRetry(f))
+	end := latest(f.Last.Add(pauseAfter(f)), f.RememberedUntil)
 	if f.Launched == 0 || f.Cause == snapshot.QuotaExceeded {
 		return end
 	}
@@ -74,9 +74,6 @@ func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Tim
 func pauseAfter(f snapshot.LaunchFailure) time.Duration {
 	switch f.Cause {
 	case snapshot.InsufficientCapacity, snapshot.NodeGroupFull:
-		if f.Launched > 0 { // Each attempt costs money, because it launches instances that are terminated again.
-			return backoff.Doubling{First: capacityPause, Max: 4 * capacityPause}.After(max(1, f.Count))
-		}
 		return capacityPause
 	case snapshot.QuotaExceeded:
 		// The quota may be used up only by instances that are shutting down, so the first retries come quickly.
@@ -146,36 +143,13 @@ func (o *Offer) offerDelivered(now time.Time) {
 	case now.Before(from):
 		o.RetryAt = from
 	default:
-		o.delivered = new(*o.Group)
-		o.delivered.Max = min(o.Group.Max, limits.LiveInstances(o.Group)+most)
+		o.delivered = limitedTo(o.Group, most)
 	}
 }
 
-// PodSetBackoff is a period during which a node group's nodes are not bought for certain pods, because an earlier purchase for such pods
-// failed.
-type PodSetBackoff struct {
-	snapshot.FailedPodSet
-
-	Until time.Time
-}
-
-// PodSetBackoffs returns the back-offs for pod sets that apply to a node group now.
-func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBackoff) {
-	for _, f := range g.FailedPodSets {
-		pause := backoff.Doubling{First: 5 * time.Minute, Max: time.Hour}.After(max(1, f.Count))
-		if until := f.Last.Add(pause); now.Before(until) {
-			backoffs = append(backoffs, PodSetBackoff{f, until})
-		}
-	}
-	return backoffs
-}
-
-// failedBefore returns a node group's current back-off for a pod set, or nil if there is none.
-func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBackoff {
-	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
-		if b.PodSetHash == podSet {
-			return &b
-		}
-	}
-	return nil
+// limitedTo returns a copy of a node group that can grow by at most some nodes.
+func limitedTo(g *snapshot.NodeGroup, nodes int) *snapshot.NodeGroup {
+	limited := *g
+	limited.Max = min(g.Max, limits.LiveInstances(g)+nodes)
+	return &limited
 }

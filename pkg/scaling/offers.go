@@ -99,9 +99,12 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 }
 
 // Upcoming returns the nodes that are on their way, as they will be once they are usable. This covers booting instances, and requested
-// instances that have not been launched yet.
+// instances that have not been launched yet. No gang counts on a canary.
 func Upcoming(s *snapshot.Snapshot) []placement.Upcoming {
 	var upcoming []placement.Upcoming
+	isCanary := func(id string) bool {
+		return slices.ContainsFunc(s.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary && HasInstance(r, id) })
+	}
 	for _, g := range s.NodeGroups {
 		if g.Template == nil {
 			continue
@@ -114,7 +117,7 @@ func Upcoming(s *snapshot.Snapshot) []placement.Upcoming {
 		}
 		overdue := overdueBefore(s, g)
 		for _, i := range g.Instances {
-			if !isOverdue(i, overdue) && isBooting(s, i) {
+			if !isOverdue(i, overdue) && isBooting(s, i) && !isCanary(i.ID) {
 				name := i.Node
 				if name == "" {
 					name = i.ID
@@ -124,7 +127,7 @@ func Upcoming(s *snapshot.Snapshot) []placement.Upcoming {
 		}
 		for _, b := range s.CapacityRequests {
 			for _, part := range b.Nodes {
-				if part.Group != g.Name {
+				if part.Group != g.Name || b.IsCanary {
 					continue
 				}
 				for k := range limits.Unlisted(s, g, b, part) {

@@ -27,12 +27,6 @@ func TestOffers(t *testing.T) {
 		"back-off ends now": {func(g *snapshot.NodeGroup) {
 			g.LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.Throttled, Last: now.Add(-time.Minute)}}
 		}, offer{}},
-		"repeated partial launches": {func(g *snapshot.NodeGroup) {
-			g.HidesInstances = true
-			g.LaunchFailures = []snapshot.LaunchFailure{
-				{Cause: snapshot.InsufficientCapacity, Last: now, Count: 9, Launched: 1},
-			}
-		}, offer{scaling.BackingOff, snapshot.InsufficientCapacity, now.Add(12 * time.Minute)}},
 		"interrupted": {func(g *snapshot.NodeGroup) { g.InterruptedAt = now },
 			offer{scaling.BackingOff, scaling.SpotInterrupted, now.Add(10 * time.Minute)}},
 		"not observed": {func(g *snapshot.NodeGroup) {

@@ -51,3 +51,6 @@ func (p *Purchase) delayByFailures(o *Offer) float64 {
 	}
 	return hours / (p.gang.RuntimeOrGuess() + o.BootTime).Hours()
 }
+
+// isMuchMore reports whether a price is at least half as much again as another.
+func isMuchMore(price, than snapshot.Dollars) bool { return than > 0 && 2*price >= 3*than }

@@ -129,7 +129,7 @@ func (p *Purchase) SavingOn(
 			continue
 		}
 		price := snapshot.Dollars(p.likelyPrice(o)) * snapshot.Dollars(max(1, leastNodes(request, *o)))
-		if !IsClearlyLess(price, present) || !placement.HasCapacity(o.Template, largest) || !p.Nodes.Suits(largest, o.Template) {
+		if !IsClearlyLess(price, present) || !p.suits(largest, o) {
 			continue
 		}
 		if from := p.trustedFrom(o); p.Snapshot.Now.Before(from) {

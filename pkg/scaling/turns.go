@@ -35,6 +35,7 @@ func failuresOf(o *Offer, podSet string) (all []failure) {
 	}
 	for _, f := range g.FailedPodSets {
 		switch {
+		case f.Partial != nil: // It is among the LaunchFailures.
 		case f.TimedOut && !hasRecovered(g, f.Last):
 			all = append(all, failure{at: f.Last, lost: g.ProvisionTimeout, keepsTurn: f.PodSetHash != podSet})
 		case f.PodSetHash == podSet:
@@ -69,7 +70,8 @@ func (m *Market) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
 
 // hasJustFailed reports whether an offer is in a back-off that applies to a pod set.
 func (m *Market) hasJustFailed(o *Offer, podSet string) bool {
-	return o.Unavailable == BackingOff || m.failedBefore(o.Group, podSet) != nil
+	b := m.failedBefore(o.Group, podSet)
+	return o.Unavailable == BackingOff || (b != nil && b.Partial == nil)
 }
 
 // takesTurns reports whether the offers for some pods take turns. Once no offer that suits the pods is backing off, the series of failures

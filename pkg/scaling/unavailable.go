@@ -53,7 +53,7 @@ func (u *Unavailable) Until() time.Time {
 		return u.Offer.Until
 	case u.Rejected != nil:
 		return u.Rejected.Group.RejectionOf(u.Pod.Class).Until
-	case u.Failed != nil:
+	case u.Failed != nil && !u.Failed.AwaitsCanary:
 		return u.Failed.Until
 	}
 	return time.Time{}

@@ -32,6 +32,8 @@ type Warm struct {
 	// KeptFor is set by Keep. It has the queue for which each node is kept, by the name of the node.
 	KeptFor map[string]string
 
+	// podSet is recorded in the purchases instead of WarmPodSet, unless it is empty.
+	podSet string
 	// kept has the names of the idle nodes that are kept.
 	kept map[string]bool
 	// counted has the names of the nodes that already count for some queue.
@@ -47,12 +49,7 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 	w.KeptFor = map[string]string{}
 	for _, o := range w.offersForMinimums() {
 		count := w.take(nil, o, o.Group.Min-w.Limits.Nodes(o.Group.Name))
-		w.purchase(snapshot.ObjectRef{
-			APIVersion: nodeGroupVersion,
-			Kind:       "NodeGroup",
-			Name:       o.Group.Name,
-			UID:        o.Group.Name,
-		}, "", o, count)
+		w.purchase(refOfGroup(o.Group), "", o, count)
 	}
 	queues = slices.DeleteFunc(slices.Clone(queues), func(q *snapshot.Queue) bool {
 		return q.Invalid != "" || w.Snapshot.PurchaseLimits[q.Name].MinGPUs <= 0 || w.Limits.Budgets.Spent(q.Name) != nil
@@ -68,6 +65,10 @@ func (w *Warm) Keep(queues []*snapshot.Queue, pathOf func(string) []string) (kep
 		w.keepQueue(q, pathOf(q.Name))
 	}
 	return w.kept, w.steps
+}
+
+func refOfGroup(g *snapshot.NodeGroup) snapshot.ObjectRef {
+	return snapshot.ObjectRef{APIVersion: nodeGroupVersion, Kind: "NodeGroup", Name: g.Name, UID: g.Name}
 }
 
 // offersForMinimums returns the offers of the node groups that have a minimum size, with the cheapest zones of each group first.
@@ -203,7 +204,7 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 // take counts up to count new nodes against the limits, and returns how many the limits allow. Unlike a gang, a warm minimum also benefits
 // from fewer nodes than it asked for.
 func (w *Warm) take(queues []string, o Offer, count int) int {
-	if o.Unavailable != Available || w.failedBefore(o.Group, WarmPodSet) != nil {
+	if o.Unavailable != Available || w.failedBefore(o.Group, cmp.Or(w.podSet, WarmPodSet)) != nil {
 		return 0
 	}
 	for n := range count {
@@ -229,7 +230,7 @@ func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count i
 		Queue:      queue,
 		Request:    "warm-" + requestName(owner.Name, token),
 		Attempt:    attempt,
-		PodSetHash: WarmPodSet,
+		PodSetHash: cmp.Or(w.podSet, WarmPodSet),
 		Purchases:  []plan.RequestedNodes{part},
 		HourlyCost: w.priceOf(o) * snapshot.Dollars(count),
 	}

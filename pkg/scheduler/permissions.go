@@ -84,7 +84,7 @@ func (ru *rules) hasFailedPurchase(g *gang.Info, until time.Time) bool {
 func (ru *rules) hasFailedPurchaseWithin(g *gang.Info, since, until time.Time) bool {
 	return slices.ContainsFunc(ru.snapshot.NodeGroups, func(group *snapshot.NodeGroup) bool {
 		return slices.ContainsFunc(group.FailedPodSets, func(f snapshot.FailedPodSet) bool {
-			return f.PodSetHash == g.PodSetHash && f.Last.After(since) && !f.Last.After(until)
+			return f.PodSetHash == g.PodSetHash && f.Partial == nil && f.Last.After(since) && !f.Last.After(until)
 		})
 	})
 }

@@ -33,6 +33,7 @@ func (fl *fleet) keepOrTerminateNodes() {
 	if fl.market == nil {
 		return
 	}
+	fl.buyCanary()
 	fl.placeForRetry()
 	room := fl.makeRoom()
 	spare := fl.keepSpareCapacity()
@@ -51,6 +52,17 @@ func (fl *fleet) keepOrTerminateNodes() {
 		return fl.upsetsSpread(step, slices.Collect(maps.Values(fl.outcomes)))
 	})
 	fl.plan.Steps = append(fl.plan.Steps, slices.Concat(purchases, terminations, early)...)
+}
+
+// buyCanary buys at most one node to find out whether an outage is over, however many gangs wait for that.
+func (fl *fleet) buyCanary() {
+	for _, r := range fl.unavailable(func(u *scaling.Unavailable) bool { return u.Failed != nil }) {
+		fl.requeueAt(r.Unavailable.Failed.Until)
+		if steps := fl.trialPurchase(r.Item.Gang).BuyCanary(r.Unavailable.Pod); len(steps) > 0 {
+			fl.plan.Steps = append(fl.plan.Steps, steps...)
+			return
+		}
+	}
 }
 
 // spareNodes describes what a decision does for CapacityBuffers and warm minimums.

@@ -148,7 +148,7 @@ func (c *Cache) advance(now time.Time) {
 	purchases.addArrivedNodes()
 	purchases.addCapacityRequests()
 	purchases.observeBoots()
-	purchases.addFailedPodSets()
+	groups.addWaste(changedNodes)
 
 	c.lastSnapshot.publish(s)
 }

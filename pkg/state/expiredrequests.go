@@ -15,7 +15,7 @@ const (
 	// failureRetention is how long failed requests are kept. The back-off doubles with each failure until it reaches an hour, and half a
 	// day of failures is enough to get there.
 	failureRetention = 12 * time.Hour
-	// wasteRetention is the same for partly filled requests, after which the pause grows to a day.
+	// wasteRetention is the same for requests whose instances were of no use, after which the pause grows to a day.
 	wasteRetention = 14 * 24 * time.Hour
 	// maxExpiredRequests limits how many requests are deleted at a time.
 	maxExpiredRequests = 50
@@ -48,7 +48,7 @@ func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
 		slices.ContainsFunc(r.Status.Nodes, func(st v1alpha1.NodeStatus) bool { return st.LaunchFailure != nil }) {
 		retention = failureRetention
 	}
-	if isPartlyFilled(r) || hasLaunchedSuccessors(r) {
+	if isWasted(r) || hasLaunchedSuccessors(r) {
 		retention = wasteRetention
 	}
 	released := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)

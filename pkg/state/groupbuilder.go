@@ -37,7 +37,6 @@ type groupBuilder struct {
 // addNodeGroups adds the configured node groups, together with what the cloud reports about them.
 func (b *groupBuilder) addNodeGroups() {
 	b.findLaunchFailures()
-	b.addWastedLaunches()
 	b.memory.ObserveBootTimes(b.requests)
 	b.groups.listed.expire(b.snapshot.Now)
 	b.groups.agePrices(b.snapshot.Now)

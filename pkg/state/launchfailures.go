@@ -105,14 +105,11 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
-		f.Count, f.Wasted, f.First = 1, 0, at
+		f.Count, f.First = 1, at
 	case r.CreationTimestamp.After(f.Last): // Launches that were requested together count once.
 		f.Count++
 	}
 	kept := b.keptInstances(r, group, launch.Zone)
-	if launch.Launched > 0 && kept == 0 && !keptSince(r).IsZero() {
-		f.Wasted++
-	}
 	requested := 0
 	for _, n := range r.Spec.Launches() {
 		if n.NodeGroup == group && (launch.Zone == "" || n.Zone == launch.Zone) {

@@ -76,6 +76,7 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			Created:   r.CreationTimestamp.Time,
 			Queue:     r.Spec.Queue,
 			Warm:      r.Spec.Gang.KeepsWarm(),
+			IsCanary:  isCanary(r),
 		}
 		if r.Spec.Gang.ReplacesNode() {
 			request.Replaces = r.Spec.Gang.Name
@@ -170,44 +171,5 @@ func (b *purchaseBuilder) observeBoots() {
 				booted[key.String()] = append(booted[key.String()], n.NodeGroup)
 			}
 		}
-	}
-}
-
-// addFailedPodSets reads the failed CapacityRequests to find out for which pod sets the nodes of each group have not worked.
-func (b *purchaseBuilder) addFailedPodSets() {
-	type key struct{ group, podSet string }
-	failed := map[key]snapshot.FailedPodSet{}
-	for _, r := range b.purchases.requests {
-		c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
-		if c == nil || !slices.Contains([]string{
-			v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout,
-		}, c.Reason) {
-			continue
-		}
-		for _, n := range r.Spec.Nodes {
-			hasBooted := slices.Contains(b.purchases.memory.BootedLaunches[requestKey(r).String()], n.NodeGroup)
-			if c.Reason == v1alpha1.ReasonProvisionTimeout && hasBooted {
-				continue
-			}
-			k := key{n.NodeGroup, r.Labels[v1alpha1.PodSetLabel]}
-			h := failed[k]
-			h.PodSetHash, h.Group = k.podSet, k.group
-			h.Count++
-			if c.LastTransitionTime.After(h.Last) {
-				h.Last, h.TimedOut = c.LastTransitionTime.Time, c.Reason != v1alpha1.ReasonNodeDidNotFit
-				h.Said = snapshot.Quotation{Namespace: r.Namespace, Text: c.Message}
-			}
-			failed[k] = h
-		}
-	}
-	for k, h := range failed {
-		if g := b.snapshot.NodeGroup(k.group); g != nil {
-			g.FailedPodSets = append(g.FailedPodSets, h)
-		}
-	}
-	for _, g := range b.snapshot.NodeGroups {
-		slices.SortFunc(g.FailedPodSets, func(x, y snapshot.FailedPodSet) int {
-			return cmp.Compare(x.PodSetHash, y.PodSetHash)
-		})
 	}
 }

@@ -162,12 +162,6 @@ func (x *separator) snapshot(original *snapshot.Snapshot) *snapshot.Snapshot {
 		return r
 	})
 	s.NodeGroups = copies(s.NodeGroups, x.nodeGroup)
-	s.WastedLaunches = map[string]snapshot.WastedLaunches{}
-	for podSet, wasted := range original.WastedLaunches {
-		for _, hash := range x.hashes[podSet] {
-			s.WastedLaunches[hash] = wasted
-		}
-	}
 	return s
 }
 

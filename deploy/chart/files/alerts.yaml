@@ -38,6 +38,13 @@ groups:
       summary: "{{ $value }} nodes of node group {{ $labels.node_group }} have been unusable for 20 minutes."
       description: They did not become ready with all GPUs before the provision timeout, are no longer ready, or are cordoned.
 
+  - alert: CapmgrNewNodesFailing
+    expr: sum(capmgr_node_group_outage) > 0
+    labels: {severity: warning}
+    annotations:
+      summary: "No new node becomes usable in {{ $value }} node groups."
+      description: Check the machine image, the user data and the network. capmgr status shows the last failure.
+
   - alert: CapmgrLaunchesFailing
     # InsufficientCapacity is left out, because it is common for GPUs and goes away by itself.
     expr: sum by (node_group, outcome) (increase(capmgr_node_launches_total{outcome=~"QuotaExceeded|ProviderRefused"}[30m])) > 0

@@ -135,6 +135,8 @@ func failureOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, f snapshot.FailedPod
 		who = "spare capacity"
 	}
 	switch {
+	case f.Partial != nil:
+		return "the cloud had only some of the nodes for " + who
 	case f.TimedOut:
 		return "the nodes for " + who + " did not become ready in time"
 	case g.Template == nil:

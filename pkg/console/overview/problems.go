@@ -145,6 +145,7 @@ func findProblems(in Input) *finder {
 	}
 	f.findServicesDown()
 	f.findUnreadableGroups()
+	f.findOutages()
 	f.findNodeProblems()
 	f.findAbandonedInstances()
 	f.findPolicyProblems()

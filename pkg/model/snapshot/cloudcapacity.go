@@ -31,8 +31,6 @@ type LaunchFailure struct {
 
 	// Kept is how many of the Launched instances have not been returned.
 	Kept int
-	// Wasted counts the partial launches of the series whose kept instances were all terminated again.
-	Wasted int
 	// RememberedUntil is when the provider stops repeating the refusal. It is zero without ProviderTraits.RefusalMemory.
 	RememberedUntil time.Time
 
@@ -41,15 +39,6 @@ type LaunchFailure struct {
 
 // LaunchRound is the time in which a gang can try all node groups, and then combine what each of them has.
 const LaunchRound = 15 * time.Minute
-
-// WastedLaunches describes the launches for equal gangs whose instances were returned, because the cloud had only a part of them.
-type WastedLaunches struct {
-	// Rounds counts the periods of LaunchRound with such launches. RoundBegan is the beginning of the latest one.
-	Rounds     int
-	RoundBegan time.Time
-	// ByGroup has the latest such launch of each node group.
-	ByGroup map[string]LaunchFailure
-}
 
 // Quotation is a message that was read from a CapacityRequest. It may name anything in the namespace of that request.
 type Quotation struct{ Namespace, Text string }

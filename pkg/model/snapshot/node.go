@@ -277,6 +277,7 @@ type NodeGroup struct {
 	Template          *Node              // Template describes a new node as it will be once it is usable. It is nil if that is unknown.
 	Instances         []Instance         // Instances is sorted by ID.
 	FailedPodSets     []FailedPodSet     // FailedPodSets is sorted by hash.
+	Outage            *Outage            // Outage is nil while new nodes are expected to work.
 	KubeletRejections []KubeletRejection // KubeletRejections is sorted by pod class.
 }
 
@@ -339,18 +340,6 @@ const (
 	InstanceTerminating InstanceState = "Terminating" // It is being terminated.
 )
 
-// FailedPodSet records that purchases in a node group have failed for a set of pods, for example because the pods did not fit the new
-// nodes.
-type FailedPodSet struct {
-	PodSetHash string // PodSetHash is the Gang.PodSetHash of the pods.
-	Last       time.Time
-	Count      int  // Count is the number of failed purchases.
-	TimedOut   bool // TimedOut is true if the nodes did not become usable in time, and false if the pods did not fit them.
-
-	Group string    // This is the name of the node group.
-	Said  Quotation // This is why the last purchase failed.
-}
-
 // CapacityRequest is capacity that was bought for a gang. It lasts from the purchase until the gang runs.
 type CapacityRequest struct {
 	Gang      GangID
@@ -364,6 +353,8 @@ type CapacityRequest struct {
 	// Warm is true if the nodes were bought to be kept warm. Every gang may use them, and Gang then identifies a queue, a node group or a
 	// CapacityBuffer.
 	Warm bool
+	// IsCanary is true if the node only shows whether an Outage is over. Such a request is also Warm.
+	IsCanary bool
 	// Replaces names the node whose place the nodes take, if there is one. Such a request is also Warm, and Gang identifies that node.
 	Replaces string
 

@@ -95,8 +95,6 @@ type Snapshot struct {
 	// MovedPods has the time of the move for each pod that has replaced a moved one within RestAfterMove. The key is its UID.
 	MovedPods map[string]time.Time
 
-	// WastedLaunches is keyed by Gang.PodSetHash.
-	WastedLaunches map[string]WastedLaunches
 	// KValue is how much PastUsage changes the fair shares. It is 0 if the time-based fair share is off.
 	KValue float64
 

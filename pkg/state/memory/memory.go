@@ -23,6 +23,8 @@ type Memory struct {
 	NodeTemplates   map[string]NodeTemplate `json:"nodeTemplates,omitempty"` // The key is the node group.
 	BootTimes       map[string][]bootTime   `json:"bootTimes,omitempty"`     // The key is the node group. The oldest boot comes first.
 	AbsentResources []AbsentResource        `json:"absentResources,omitempty"`
+	// Launches says, for each node group, which of its failures are out of date.
+	Launches map[string]Launches `json:"launches,omitempty"`
 	// ZoneAliases has the labels whose value is the name of the node's zone, with the node groups in which they were seen.
 	ZoneAliases map[string]map[string]bool `json:"zoneAliases,omitempty"`
 	// ZoneValues has the perZoneLabels of each zone.

@@ -10,3 +10,12 @@ type Purchase struct {
 	Queue   string    `json:"queue,omitempty"`
 	Gang    string    `json:"gang,omitempty"` // See snapshot.RecentPurchase.
 }
+
+// Launches is the evidence that new nodes of a group may work.
+type Launches struct {
+	// Version is the group's LaunchVersion. ChangedAt is zero if it has not been seen to change.
+	Version   string    `json:"version,omitempty"`
+	ChangedAt time.Time `json:"changedAt,omitzero"`
+	// LastUsable is when the newest instance that has become usable was launched.
+	LastUsable time.Time `json:"lastUsable,omitzero"`
+}

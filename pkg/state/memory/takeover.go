@@ -79,6 +79,7 @@ func (m *Memory) keepNodeGroups(groups []v1alpha1.NodeGroup) {
 		exists[groups[k].Name] = true
 	}
 	keepKeys(m.NodeTemplates, exists)
+	keepKeys(m.Launches, exists)
 	keepKeys(m.BootTimes, exists)
 	for _, seenIn := range m.ZoneAliases {
 		keepKeys(seenIn, exists)

@@ -1,0 +1,46 @@
+package snapshot
+
+import "time"
+
+// FailedPodSet is a series of purchases in one node group whose instances could not serve the pods that they were bought for.
+type FailedPodSet struct {
+	PodSetHash string // PodSetHash is the Gang.PodSetHash of the pods.
+	Group      string
+	Count      int
+	Last       time.Time
+
+	// TimedOut is true if the last nodes did not become usable. Partial is set if they were returned, because the cloud lacked the rest.
+	// Otherwise, the pods did not fit them.
+	TimedOut bool
+	Partial  *LaunchFailure
+	Said     Quotation // This is why the last purchase failed.
+}
+
+// LongestWastePause ensures that the attempts never end, because nothing else shows that the cause has gone.
+const LongestWastePause = 24 * time.Hour
+
+// Pause returns how long the node group is not tried for the pods after Last.
+func (f FailedPodSet) Pause() time.Duration {
+	pause := 5 * time.Minute
+	if f.Partial != nil { // The first retry comes as soon as after any other shortage.
+		pause = 3 * time.Minute
+	}
+	for k := 1; k < f.Count; k++ {
+		pause = min(2*pause, LongestWastePause)
+	}
+	return pause
+}
+
+// CanaryPodSet takes the place of a gang's pod set hash in the purchase of a node that only shows whether an Outage is over.
+const CanaryPodSet = "canary"
+
+// Outage is a time in which several purchases have failed, and no new node has become usable. The node groups that are likely to have the
+// same machine image share one value.
+type Outage struct {
+	First, Last time.Time
+	// Count is the number of failures in a row. Purchases that were under way together count once.
+	Count int
+	// ByGroup has the last failure of each node group that has had its turn.
+	ByGroup map[string]time.Time
+	Said    Quotation
+}

@@ -1,0 +1,223 @@
+package state
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
+
+// This file reads from the CapacityRequests which instances were bought in vain.
+
+const (
+	// wasteReset is the time without failures after which they are counted anew. It is longer than the longest pause.
+	wasteReset = 48 * time.Hour
+	// minOutageFailures is the number of failed purchases that make an outage. One may be bad luck.
+	minOutageFailures = 2
+)
+
+func (b *groupBuilder) addWaste(changed []*snapshot.Node) {
+	b.observeLaunches(changed)
+	if slices.ContainsFunc(b.requests, isWasted) {
+		b.addFailedPodSets()
+		b.addOutages()
+	}
+}
+
+func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
+	for _, g := range b.snapshot.NodeGroups {
+		l, isKnown := b.memory.Launches[g.Name]
+		if g.ObservationError != "" {
+			continue
+		}
+		version := b.groups.observed[g.Name].LaunchVersion
+		if isKnown && version != l.Version {
+			l.ChangedAt = b.snapshot.Now.Truncate(time.Second) // The API server stores whole seconds.
+		}
+		l.Version = version
+		for k := 0; k < len(g.Instances) && len(changed) > 0; k++ {
+			if i := &g.Instances[k]; i.Launched.After(l.LastUsable) && b.snapshot.Node(i.Node) != nil && b.snapshot.Node(i.Node).Usable {
+				l.LastUsable = i.Launched
+			}
+		}
+		b.memory.Launches[g.Name] = l
+	}
+}
+
+// addFailedPodSets finds the pod sets that the instances of each group have not served, since they last did or the node class changed.
+func (b *groupBuilder) addFailedPodSets() {
+	all := map[string]map[string]snapshot.FailedPodSet{} // The keys are the pod set and the node group.
+	for _, r := range b.requests {                       // The oldest comes first.
+		podSet := r.Labels[v1alpha1.PodSetLabel]
+		if hasServed(r) {
+			maps.DeleteFunc(all[podSet], func(group string, f snapshot.FailedPodSet) bool {
+				return f.Partial != nil || slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
+			})
+		}
+		if !isWasted(r) || isCanary(r) || !b.purchases.exists(r) {
+			continue
+		}
+		if all[podSet] == nil {
+			all[podSet] = map[string]snapshot.FailedPodSet{}
+		}
+		for _, f := range b.wasteOf(r) {
+			all[podSet][f.Group] = continueSeries(all[podSet][f.Group], f, r)
+		}
+	}
+	for _, podSet := range slices.Sorted(maps.Keys(all)) {
+		for group, f := range all[podSet] {
+			if g := b.snapshot.NodeGroup(group); f.Count > 0 && b.snapshot.Now.Sub(f.Last) < wasteReset {
+				g.FailedPodSets = append(g.FailedPodSets, f)
+			}
+		}
+	}
+}
+
+// continueSeries counts the failure f of a request, given the earlier ones.
+func continueSeries(earlier, f snapshot.FailedPodSet, r *v1alpha1.CapacityRequest) snapshot.FailedPodSet {
+	isFirst := f.Last.Sub(earlier.Last) > wasteReset
+	isSameRound := f.Last.Sub(earlier.Last) < min(earlier.Pause(), snapshot.LaunchRound)
+	switch {
+	case isFirst && failureOf(r) == v1alpha1.ReasonNodeLost: // Any instance can be lost once, and is replaced at once.
+	case isFirst:
+		f.Count = 1
+	case f.Partial != nil && earlier.Partial != nil && isSameRound: // Other zones and sizes get their turn.
+		f.Count, f.Last = earlier.Count, earlier.Last
+	case r.CreationTimestamp.Time.Before(earlier.Last):
+		f.Count = earlier.Count
+	default:
+		f.Count = earlier.Count + 1
+	}
+	return f
+}
+
+// wasteOf returns a failure for each node group that is to blame for a wasted request.
+func (b *groupBuilder) wasteOf(r *v1alpha1.CapacityRequest) (all []snapshot.FailedPodSet) {
+	c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed)
+	for _, n := range r.Spec.Nodes {
+		f := snapshot.FailedPodSet{
+			PodSetHash: r.Labels[v1alpha1.PodSetLabel], Group: n.NodeGroup, Last: c.LastTransitionTime.Time,
+			Said: snapshot.Quotation{Namespace: r.Namespace, Text: c.Message},
+		}
+		isToBlame := true
+		switch {
+		case isPartlyFilled(r):
+			f.Partial = partialLaunch(r, n.NodeGroup)
+			isToBlame = f.Partial.Launched > 0 && b.keptInstances(r, n.NodeGroup, "") == 0
+		case c.Reason != v1alpha1.ReasonNodeDidNotFit:
+			f.TimedOut = true
+			isToBlame = c.Reason != v1alpha1.ReasonProvisionTimeout || !slices.Contains(b.memory.BootedLaunches[requestKey(r).String()], n.NodeGroup)
+		}
+		isCurrent := b.snapshot.NodeGroup(n.NodeGroup) != nil && !r.CreationTimestamp.Time.Before(b.memory.Launches[n.NodeGroup].ChangedAt)
+		if isToBlame && isCurrent {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+func partialLaunch(r *v1alpha1.CapacityRequest, group string) *snapshot.LaunchFailure {
+	short := r.Status.Nodes[slices.IndexFunc(r.Status.Nodes, hasShortage)]
+	f := short.LaunchFailure
+	return &snapshot.LaunchFailure{
+		Cause: f.Reason, InstanceType: f.InstanceType, First: f.At.Time, Last: f.At.Time, Count: 1,
+		Requested: int(r.Spec.TotalNodes()), Launched: len(statusInstances(r, group)),
+		Said: snapshot.Quotation{Namespace: r.Namespace, Text: short.Message},
+	}
+}
+
+// addOutages leaves out the groups of external autoscalers, from which no node can be bought without a pod.
+func (b *groupBuilder) addOutages() {
+	type image struct {
+		nodePool string
+		hasGPUs  bool
+	}
+	alike := map[image][]*snapshot.NodeGroup{}
+	for _, g := range b.snapshot.NodeGroups {
+		if g.Template != nil && !g.HidesInstances && !g.NeedsPods {
+			key := image{b.groups.nodePoolOf(g.Name), g.Template.Allocatable.MilliGPU > 0}
+			alike[key] = append(alike[key], g)
+		}
+	}
+	for _, groups := range alike {
+		outage := b.outageOf(groups)
+		for _, g := range groups {
+			g.Outage = outage
+		}
+	}
+}
+
+// outageOf returns nil if there is no outage, or if no workload has needed a canary for so long that nothing is known any more.
+func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
+	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
+	for _, r := range b.requests {
+		created := r.CreationTimestamp.Time
+		isOutOfDate := func(g *snapshot.NodeGroup) bool {
+			l := b.memory.Launches[g.Name]
+			return !created.After(l.LastUsable) || created.Before(l.ChangedAt)
+		}
+		isSpare := r.Spec.Gang.KeepsWarm() && !isCanary(r)
+		if isSpare || !isWasted(r) || slices.ContainsFunc(groups, isOutOfDate) {
+			continue
+		}
+		for _, f := range b.wasteOf(r) {
+			g := b.snapshot.NodeGroup(f.Group)
+			wasInterrupted := g.IsSpot() && failureOf(r) == v1alpha1.ReasonNodeLost && !isCanary(r)
+			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) {
+				continue
+			}
+			if failures++; !created.Before(o.Last) {
+				o.Count++
+			}
+			o.First, o.Last, o.Said, o.ByGroup[f.Group] = cmp.Or(o.First, created), f.Last, f.Said, f.Last
+		}
+	}
+	if failures < minOutageFailures || b.snapshot.Now.Sub(o.Last) > launchFailureReset {
+		return nil
+	}
+	return o
+}
+
+func isCanary(r *v1alpha1.CapacityRequest) bool {
+	return r.Labels[v1alpha1.PodSetLabel] == snapshot.CanaryPodSet
+}
+
+// failureOf returns the reason for which a request has failed, or "" if it has not.
+func failureOf(r *v1alpha1.CapacityRequest) string {
+	if c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionFailed); c != nil {
+		return c.Reason
+	}
+	return ""
+}
+
+// isWasted reports whether a request has failed after instances were launched for it.
+func isWasted(r *v1alpha1.CapacityRequest) bool {
+	switch failureOf(r) {
+	case "":
+		return false
+	case v1alpha1.ReasonNodeDidNotFit, v1alpha1.ReasonNodeFailed, v1alpha1.ReasonProvisionTimeout, v1alpha1.ReasonNodeLost:
+		return true
+	}
+	return isPartlyFilled(r)
+}
+
+func hasServed(r *v1alpha1.CapacityRequest) bool {
+	c := meta.FindStatusCondition(r.Status.Conditions, v1alpha1.ConditionReleased)
+	return c != nil && (c.Reason == v1alpha1.ReasonGangPlaced || c.Reason == v1alpha1.ReasonNodesUsable)
+}
+
+// isPartlyFilled reports whether the cloud has launched some instances of a request, and lacked the capacity or quota for the others.
+func isPartlyFilled(r *v1alpha1.CapacityRequest) bool {
+	hasInstances := func(st v1alpha1.NodeStatus) bool { return len(st.Instances) > 0 }
+	return slices.ContainsFunc(r.Status.Nodes, hasShortage) && slices.ContainsFunc(r.Status.Nodes, hasInstances)
+}
+
+func hasShortage(st v1alpha1.NodeStatus) bool {
+	f := st.LaunchFailure
+	return f != nil && (f.Reason == v1alpha1.ReasonInsufficientCapacity || f.Reason == v1alpha1.ReasonQuotaExceeded)
+}
