@@ -24,3 +24,6 @@ func (m *Model) CountOnNew(pods []*snapshot.Pod, next *snapshot.Node) int {
 	}
 	return len(pods)
 }
+
+// Slots returns for how many pods like p a node has the resources.
+func Slots(p *snapshot.Pod, n *snapshot.Node) int { return slots(p, &Node{Node: n}, n.Free()) }

@@ -33,7 +33,11 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
 		for k := range b.choices {
-			b.choices[k].turn = p.turnOf(&b.choices[k].Offer, p.gang.PodSetHash, p.gang.Created)
+			c := &b.choices[k]
+			c.turn = p.turnOf(&c.Offer, p.gang.PodSetHash, p.gang.Created)
+			if p.IsPatient && p.isOverpriced(pods, &c.Offer) { // It would get every turn, because it is never tried.
+				c.turn += lastTurn
+			}
 		}
 	}
 	return b

@@ -14,6 +14,8 @@ import (
 const (
 	// turnMemory is the longest time for which a failure costs an offer its turn.
 	turnMemory = 12 * time.Hour
+	// lastTurn is later than any result of turnOf.
+	lastTurn = int64(2 * turnMemory / time.Second)
 	// refusalTime is about how long it takes to find out that the cloud refuses a launch.
 	refusalTime = 10 * time.Second
 )

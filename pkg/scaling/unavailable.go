@@ -19,6 +19,8 @@ type Unavailable struct {
 	Limit *limits.Exceeded
 	// Offer is set if a node group would suit the pods, but the cloud does not launch its nodes at the moment.
 	Offer *Offer
+	// Shortage is set if the pods wait for Offer although more expensive nodes are on sale.
+	Shortage *Shortage
 	// Retry is the earliest time at which any such node group is tried again.
 	Retry time.Time
 	// Rejected is set if a node group would suit the pods, but its kubelets reject such pods.

@@ -94,6 +94,7 @@ func (fi *finder) addToPurchase(item *queue.Item) facts.Result {
 	if fi.market == nil {
 		return facts.Result{}
 	}
+	fi.purchaseOf(item.Gang).IsPatient = fi.rules.isPatient(item)
 	unavailable, err := fi.purchaseOf(item.Gang).Add(item.Pods)
 	switch {
 	case err != nil:

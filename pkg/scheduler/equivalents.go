@@ -19,6 +19,10 @@ type equivalents struct {
 // popEquivalent removes and returns the waiting gangs that would fail for the same reason as an item.
 func (tu *turns) popEquivalent(item *queue.Item) []*queue.Item {
 	return tu.queues.PopEquivalent(item, func(i *queue.Item) bool {
+		// How long a gang waits for cheaper nodes depends on its runtime and its checkpoints.
+		if u := tu.outcome(item.Gang).Result.Unavailable; u != nil && u.Shortage != nil {
+			return true
+		}
 		// The limits treat the replicas of each service differently, because these are not held back and may be part of a rollout.
 		isOtherService := (i.Gang.IsReplica() || item.Gang.IsReplica()) && i.Gang.Controller != item.Gang.Controller
 		_, hasLoss := tu.snapshot.Losses[i.Gang.ReplacedBy()]

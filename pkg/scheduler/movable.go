@@ -88,7 +88,7 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 		v = preempt.WholeOf(g)
 	case r.isEnding, canLeaveAlone(g, p):
 		v = preempt.PartWith(g, p)
-	case rn.mayRestart(g, p, r):
+	case rn.resumesAfterMove(g, p), rn.isConsolidated(g, r):
 		v = preempt.WholeOf(g)
 	}
 	isNeeded := func(o *snapshot.Pod) bool { return !isDispensable(g, o) && (isRayWorker(g, o) || !r.buysNothing()) }
@@ -141,11 +141,11 @@ func canLeaveAlone(g *gang.Info, p *snapshot.Pod) bool {
 	return !grp.NotElastic && running-grp.Workers.Hosts >= grp.Min
 }
 
-// mayRestart reports whether a gang may be restarted as a whole, because it saves checkpoints or the configured consolidation covers it.
-func (rn *renewer) mayRestart(g *gang.Info, p *snapshot.Pod, r *renewal) bool {
+// resumesAfterMove reports whether a gang may be restarted as a whole, because it saves checkpoints.
+func (d *decision) resumesAfterMove(g *gang.Info, p *snapshot.Pod) bool {
 	saves := g.CheckpointInterval > 0 || preempt.SavesWhenEvicted(g, p)
 	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted && len(g.Running) <= maxRestartedPods
-	return (saves && resumes && rn.snapshot.Limits.MovesCheckpointedWork) || rn.isConsolidated(g, r)
+	return saves && resumes && d.snapshot.Limits.MovesCheckpointedWork
 }
 
 func (rn *renewer) isConsolidated(g *gang.Info, r *renewal) bool {

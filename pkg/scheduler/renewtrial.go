@@ -117,6 +117,7 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 	}
 	purchase := rn.newPurchase(again)
 	purchase.Replace(r.node, len(t.requests), r.saving > 0 || r.leavesSpot)
+	purchase.IsPatient = !r.isEnding && !purchase.IsRanked()
 	accept := func(n *placement.Node) bool { return rn.maySucceed(n, r, v, purchase) }
 	if !rn.placeOnExisting(item, r, accept) {
 		if r.buysNothing() {
@@ -125,8 +126,12 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 		followers := rn.market.Followers
 		rn.market.Followers = followersAmong(parts[1:])
 		why := purchase.AddSuccessors(pods, accept)
-		if rn.market.Followers = followers; why != nil {
+		isOverpriced := why == nil && purchase.IsPatient && purchase.Shortage(pods) != nil
+		switch rn.market.Followers = followers; {
+		case why != nil:
 			return rn.awaitSuccessors(r, why)
+		case isOverpriced:
+			return rn.tryNextMinute(plan.NoSuccessor)
 		}
 		t.purchases, t.requests = append(t.purchases, purchase), append(t.requests, purchase.Steps()...)
 	}

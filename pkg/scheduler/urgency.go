@@ -86,7 +86,8 @@ func (ru *rules) nodesAreLate(item *queue.Item) bool {
 		return n.Availability == placement.Booting && ru.hasPassed(n.ReadyAt.Add(bootTolerance))
 	}
 	hasRefused := func(group *snapshot.NodeGroup) bool { return g.PurchaseAttempts > 0 && hasRefusedSince(group, since) }
-	hasTrouble := slices.ContainsFunc(ru.nodes.Upcoming, isLate) || slices.ContainsFunc(ru.snapshot.NodeGroups, hasRefused)
+	isRefused := slices.ContainsFunc(ru.snapshot.NodeGroups, hasRefused) && !ru.waitsByChoice(item)
+	hasTrouble := isRefused || slices.ContainsFunc(ru.nodes.Upcoming, isLate)
 	return hasTrouble && ru.hasPassed(since.Add(longBoot))
 }
 

@@ -68,6 +68,10 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		}
 		return message.Plain("It starts when capacity is free or the limit is raised"), advice
 	case plan.CapacityUnavailable:
+		if s := r.Unavailable.Shortage; s != nil {
+			return plainSteps("capmgr keeps trying the cheaper nodes, and buys the others at "+clock(s.Until),
+				"To start at once, add the node selector node.kubernetes.io/instance-type: "+s.OnSale.Template.InstanceType())
+		}
 		if !r.Unavailable.Offer.Begins.IsZero() {
 			return plainSteps("It starts when the reserved nodes are usable", "")
 		}

@@ -39,6 +39,9 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(refusals))
 	case u.Limit != nil:
 		return followedBy(fit, x.exceededLimitText(r))
+	case u.Shortage != nil:
+		return message.Format("node group %s is sold out, and node group %s would cost %.1f times as much for as long as the workload runs",
+			u.Offer.Group.Name, u.Shortage.OnSale.Group.Name, float64(u.Shortage.Price)/float64(u.Shortage.Usual))
 	case u.Offer != nil:
 		return followedBy(fit, refusalsText(x.refusals(r, nil)))
 	case u.Rejected != nil:

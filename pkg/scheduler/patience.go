@@ -1,0 +1,69 @@
+package scheduler
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// unlessOverpriced turns a purchase into a wait for a sold-out node group that costs much less. The purchase has already won against the
+// other ways, so the wait stops nobody's work. The caller has to roll back if the result holds no capacity.
+func (ch *chooser) unlessOverpriced(found facts.Result) facts.Result {
+	if !found.Holds || found.Purchase == nil || !ch.rules.isPatient(found.Item) {
+		return found
+	}
+	g, s := found.Item.Gang, found.Purchase.Shortage(found.Item.Pods)
+	if s == nil {
+		return found
+	}
+	if delay := max(g.PreemptionDelay, ch.rules.preemptionDelay(g)); delay > 0 { // Its nodes must be usable before it would evict.
+		s.Until = slices.MinFunc([]time.Time{s.Until, g.WaitingSince().Add(delay - s.OnSale.BootTime - bootTolerance)}, time.Time.Compare)
+	}
+	if ch.hasPassed(s.Until) {
+		return found
+	}
+	waits := ch.finder.awaitCloud(&scaling.Unavailable{Pod: s.Pod, Offer: s.SoldOut, Shortage: s})
+	waits.Item = found.Item
+	return waits
+}
+
+// isPatient reports whether an item waits for the end of a shortage, because it would keep an expensive node for good.
+func (ru *rules) isPatient(item *queue.Item) bool {
+	g := item.Gang
+	if !ru.market.HasShortage() {
+		return false
+	}
+	stillRuns := len(g.Running) > 0 || g.RestartOf != nil
+	hasLostPods := (stillRuns && item.Unit == nil) || ((stillRuns || g.IsReplica()) && len(ru.snapshot.Losses[g.ReplacedBy()].Pods) > 0)
+	isUnderWay := ru.replacements[g] || !g.VictimsEvictedAt.IsZero() || (item.Unit == nil && ru.purchases[g.ID] != nil)
+	if hasLostPods || isUnderWay || ru.hasLostLastReplica(item) {
+		return false
+	}
+	return !ru.mayMoveLater(item) && !ru.newPurchase(g).IsRanked()
+}
+
+// waitsByChoice reports whether an item lacks nodes only because it is patient.
+func (ru *rules) waitsByChoice(item *queue.Item) bool {
+	return ru.isPatient(item) && ru.newPurchase(item.Gang).HasOverpricedOffer(item.Pods)
+}
+
+// mayMoveLater predicts whether a renewal could move an item's pods to cheaper nodes.
+func (ru *rules) mayMoveLater(item *queue.Item) bool {
+	g, p := item.Gang, item.Pods[0]
+	switch {
+	case ru.snapshot.Limits.KeepsOutdatedNodes || p.IsPinned || g.Ray.Program.Serve.IgnoresDrains:
+		return false
+	case g.StaysUp && g.Kind == "RayCluster":
+		return slices.ContainsFunc(slices.Concat(item.Pods, g.Members), func(o *snapshot.Pod) bool { return o != p && o.Group == p.Group })
+	case g.StaysUp:
+		return slices.ContainsFunc(ru.ordered, func(o *gang.Info) bool { return o != g && serviceOf(o) == serviceOf(g) })
+	case g.NonPreemptible || g.FailsIfStopped():
+		return false
+	}
+	return g.ResilienceOf(p.Group, item.Unit != nil) == gang.Replaceable || ru.resumesAfterMove(g, p)
+}
