@@ -163,7 +163,7 @@ func (p *placer) inSomeRegion(d demand, place func() bool) bool {
 		p.search.regions = append(p.search.regions[:len(outer)], r)
 		if place() {
 			if step.option+1 < len(regions) {
-				p.explorer.reconsider(step, p.supplied > supplied && (r.isCramped || !regions[step.option+1].isCramped))
+				p.explorer.reconsider(step, p.supplied > supplied && (r.isFallback || !regions[step.option+1].isFallback))
 			}
 			return true
 		}

@@ -20,9 +20,9 @@ type region struct {
 	depth      int      // This is the number of levels down to the domains. With 0, the region has all nodes.
 	keys       []string // These are the sorted keys of the domains.
 
-	// isCramped is true if nodes are being bought, and the gang could grow further in an earlier region. A lower price
-	// does not make up for that.
-	isCramped bool
+	// isFallback is true if nodes are bought in the region only if the earlier ones fail. Either it cannot cost less, or the gang could
+	// grow further in an earlier one, for which a lower price does not make up.
+	isFallback bool
 }
 
 // anywhere is the list of regions that confines nothing. It must not be changed.
@@ -119,7 +119,7 @@ func (p *placer) gpuRegions(d demand) (regions []region) {
 	case len(regions) == 0:
 		return anywhere
 	case c.Required == 0:
-		return append(regions, region{})
+		return append(regions, region{isFallback: regions[len(regions)-1].isFallback})
 	}
 	return regions
 }
@@ -145,13 +145,21 @@ func (p *placer) newGPURegions(d demand, isBuying bool) (regions []region) {
 			cmp.Compare(min(b.free-b.unpaid, need), min(a.free-a.unpaid, need)),
 			cmp.Compare(min(warm[b.key], need), min(warm[a.key], need)), cmp.Compare(a.free, b.free))
 	})
-	for _, o := range domains {
+	areEqual := len(domains) > 1 && c != snapshot.OneInstanceType && p.onlyBuysInEqualZones()
+	for k, o := range domains {
 		if o.free >= need || o.canGrow || c.Required > 0 {
 			isCramped := isBuying && later.count > 0 && room(o) < room(domains[0])
-			regions = append(regions, region{c, 1, []string{o.key}, isCramped})
+			addsNothing := areEqual && k > 0 && o.free == 0 && domains[0].canGrow
+			regions = append(regions, region{c, 1, []string{o.key}, isCramped || addsNothing})
 		}
 	}
 	return regions
+}
+
+// onlyBuysInEqualZones reports whether zones differ for the search only by their free GPUs.
+func (p *placer) onlyBuysInEqualZones() bool {
+	onlyBuys := len(p.search.Suppliers) == 1 && p.search.HasEqualZones != nil
+	return onlyBuys && p.gang.Topology == nil && !p.DependsOnOthers(p.pods...) && p.search.HasEqualZones()
 }
 
 // gpuDomains returns the zones or instance types. The ones in which suppliers can add nodes come first, in the suppliers' order, and

@@ -23,6 +23,8 @@ type Search struct {
 
 	// Suppliers are asked in this order to make room for a pod that fits no node.
 	Suppliers []Supplier
+	// HasEqualZones reports whether new nodes cost the same in every zone. It may be nil.
+	HasEqualZones func() bool
 	// Finish is called when all pods have a node, unless it is nil. It may refine the placement, or reject it.
 	Finish func() (bool, error)
 	// Then places the pods of other gangs afterwards, unless it is nil. If they do not fit, the search tries other nodes for its own pods.
