@@ -231,6 +231,8 @@ func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.No
 		return plan.LimitForbids
 	case r.saving > 0 && reason == plan.NoMatchingNodeGroup:
 		return notCheaper
+	case r.leavesSpot: // The offers that have recently failed were left out, so nobody waits for the end of their pauses.
+		return rn.tryNextMinute(plan.NoSuccessor)
 	}
 	return plan.NoSuccessor
 }
