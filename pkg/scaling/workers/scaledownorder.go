@@ -99,6 +99,20 @@ func newScaleDownOrder(g *snapshot.Gang, grp *snapshot.Subgroup, evicted, bound 
 	return o
 }
 
+// takeSpotFirst puts the idle replicas on Spot nodes before the other idle ones, so that the reliable workers remain.
+func (o *scaleDownOrder) takeSpotFirst(s *snapshot.Snapshot) {
+	from, _ := slices.BinarySearch(o.ranks, rankIdle)
+	var spot, others []replica
+	for _, r := range o.replicas[from:o.idle()] {
+		if n := s.Node(r[0].Node); n != nil && s.IsSpot(n) {
+			spot = append(spot, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	copy(o.replicas[from:], append(spot, others...))
+}
+
 func (o *scaleDownOrder) rankOf(r replica, evicted, bound []string) rank {
 	in := func(uids []string) func(*snapshot.Pod) bool {
 		return func(p *snapshot.Pod) bool { return slices.Contains(uids, p.UID) }

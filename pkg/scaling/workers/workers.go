@@ -82,6 +82,9 @@ func (r *resize) scale(step *plan.ResizeWorkerGroup) (due time.Time) {
 			grant = *r.grant
 		}
 		order := newScaleDownOrder(r.gang, r.group, grant.Evicted, grant.Bound)
+		if r.cluster.SpotPolicyOf(r.cluster.Path(r.gang.Queue)) != snapshot.SpotCheapest {
+			order.takeSpotFirst(r.cluster)
+		}
 		n := order.first(r.Replicas-to, r.Replicas)
 		if cause != plan.Granted && IsStalled(r.WorkerGroup, r.now) {
 			// Idle workers are removed without waiting for pods that will never be created.
