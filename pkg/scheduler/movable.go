@@ -99,12 +99,18 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 		return nil, plan.WouldNotSurvive
 	case !v.Whole && !r.isEnding && slices.ContainsFunc(v.Pods, isNeeded):
 		return nil, plan.WouldNotSurvive
-	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return o.IsPinned }):
+	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return o.IsPinned || (!r.isEnding && rn.hasProtectedNode(o)) }):
 		return nil, plan.IsProtected
 	case slices.ContainsFunc(v.Pods, func(o *snapshot.Pod) bool { return rn.leaving[o] || rn.victims.IsEvicted(o) }):
 		return nil, plan.AwaitsTurn
 	}
 	return v, ""
+}
+
+// hasProtectedNode reports whether a pod's node must not be disrupted. A gang that moves leaves its other nodes too.
+func (rn *renewer) hasProtectedNode(p *snapshot.Pod) bool {
+	n := rn.snapshot.Node(p.Node)
+	return n != nil && n.RemovalBlocked == "karpenter.sh/do-not-disrupt"
 }
 
 func isRayWorker(g *gang.Info, p *snapshot.Pod) bool {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 )
 
@@ -49,6 +50,10 @@ func (p *nodePool) disruptionPolicy(claims []nodeClaim, now time.Time) *cloud.Di
 		return atATime - draining, forJob - draining
 	}
 	policy := &cloud.DisruptionPolicy{NodePool: p.Name}
+	// All of capmgr's nodes have this annotation, so only the template shows that an administrator wants it.
+	if p.Spec.Template.Metadata.Annotations[v1alpha1.DoNotDisruptAnnotation] == "true" {
+		return policy
+	}
 	policy.Outdated, policy.OutdatedJob = left("Drifted")
 	after, err := time.ParseDuration(cmp.Or(d.ConsolidateAfter, "0s")) // It may be "Never".
 	if err == nil && d.ConsolidationPolicy != "WhenEmpty" {

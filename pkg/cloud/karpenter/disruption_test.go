@@ -37,5 +37,9 @@ func TestDisruptionPolicy(t *testing.T) {
 		if got := *pool.disruptionPolicy(claims, monday); got != want {
 			t.Errorf("%s allows %+v, want %+v", spec, got, want)
 		}
+		pool.Spec.Template.Metadata.Annotations = map[string]string{"karpenter.sh/do-not-disrupt": "true"}
+		if got := *pool.disruptionPolicy(claims, monday); got != (cloud.DisruptionPolicy{}) {
+			t.Errorf("%s allows %+v although the template has do-not-disrupt", spec, got)
+		}
 	}
 }

@@ -102,7 +102,7 @@ var remedies = map[plan.NodeObstacle]string{
 	plan.NotSettled:        "If this lasts, check the newest pods of that workload",
 	plan.HasLastReplica:    "Add a replica, or roll out the service",
 	plan.PodBudgetForbids:  "Let the PodDisruptionBudget allow one unavailable pod",
-	plan.NodePoolForbids:   "Check spec.disruption of the NodePool",
+	plan.NodePoolForbids:   "Check spec.disruption of the NodePool, and whether its template has karpenter.sh/do-not-disrupt",
 	plan.ExceedsNodeBudget: "Raise spec.disruption.budgets of the NodePool",
 	plan.LimitForbids:      "Leave room for one more node in the scaling limits and the monthly budget",
 	plan.NoSuccessor:       "If this lasts, check whether the node groups can launch nodes",
