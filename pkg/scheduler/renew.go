@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -73,12 +74,14 @@ type renewal struct {
 	emptied []*snapshot.Node
 	// moves is empty until all destinations are usable.
 	moves []facts.Eviction
+	// limit describes the limit that leaves no room for the successors, if there is one.
+	limit message.Text
 }
 
 func (r *renewal) buysNothing() bool { return r.consolidated != nil }
 
 func (r *renewal) report(obstacle plan.NodeObstacle) plan.OldNode {
-	return plan.OldNode{Name: r.node.Name, Saving: r.saving, LeavesSpot: r.leavesSpot, Obstacle: obstacle}
+	return plan.OldNode{Name: r.node.Name, Saving: r.saving, LeavesSpot: r.leavesSpot, Obstacle: obstacle, Limit: r.limit}
 }
 
 // renew takes the next step for each node that should be replaced. It comes after the turns, so waiting work always goes first.
@@ -124,7 +127,7 @@ func (rn *renewer) renew() {
 // keepSuccessors keeps the nodes that a renewal already has while it pauses, so that they are not bought twice. A crash can cause such a
 // pause, between two requests or just before an eviction.
 func (rn *renewer) keepSuccessors(r *renewal, obstacle plan.NodeObstacle) {
-	if !r.hasBegun || (obstacle != plan.AwaitsTurn && obstacle != plan.NoSuccessor) {
+	if !r.hasBegun || !slices.Contains([]plan.NodeObstacle{plan.AwaitsTurn, plan.JustBought, plan.NoSuccessor}, obstacle) {
 		return
 	}
 	for _, n := range rn.successorsOf(rn.snapshot.Renewals[r.node.Name]) {
@@ -199,6 +202,9 @@ func (rn *renewer) obstacleToPurchase(r *renewal) plan.NodeObstacle {
 	case earlier.IsOpen || len(rn.requests) > 0:
 		return plan.AwaitsTurn
 	case !rn.hasPassed(scaling.NextRenewal(earlier)):
+		if earlier.Rounds <= 1 {
+			return plan.JustBought
+		}
 		return plan.NoSuccessor
 	case len(rn.failed) > 0: // Only the next decision knows the back-offs.
 		return plan.AwaitsTurn

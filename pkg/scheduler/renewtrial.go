@@ -228,6 +228,7 @@ func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.No
 	case r.saving > 0 && isGroupFull:
 		return notCheaper
 	case why.Limit != nil:
+		r.limit = explain.LimitOfSuccessor(why.Limit)
 		return plan.LimitForbids
 	case r.saving > 0 && reason == plan.NoMatchingNodeGroup:
 		return notCheaper

@@ -79,11 +79,15 @@ func (rn *renewer) obstacleToMove(v *preempt.Victim) plan.NodeObstacle {
 	}
 	isMoving := slices.ContainsFunc(rn.snapshot.Relocations, func(r *snapshot.Relocation) bool { return belongsTo(v.Gang, r) })
 	isUpgrading := v.Gang.Kind == "RayCluster" && len(gangs) > 1
+	isUnready := func(g *gang.Info) bool { return !rn.hasWorkedFor(g, 0) }
+	unsettled := slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool { return rn.isSettled(g) || (g == v.Gang && rn.isStranded(v)) })
 	switch {
 	case isMoving || isUpgrading:
 		return plan.AwaitsTurn
-	case slices.ContainsFunc(gangs, func(g *gang.Info) bool { return !rn.isSettled(g) && (g != v.Gang || !rn.isStranded(v)) }):
+	case slices.ContainsFunc(unsettled, isUnready):
 		return plan.NotSettled
+	case len(unsettled) > 0:
+		return plan.IsSettling
 	case rn.preemption.IsBlocked(v):
 		return plan.PodBudgetForbids
 	}
@@ -107,14 +111,17 @@ func (rn *renewer) isStranded(v *preempt.Victim) bool {
 
 // isSettled reports whether a gang works, and none of its pods is coming or going.
 func (rn *renewer) isSettled(g *gang.Info) bool {
+	if g.Ray.Program.Serves && !g.Ray.Program.Serve.IsKnown {
+		return rn.hasWorkedFor(g, modelLoadingTime)
+	}
+	return rn.hasWorkedFor(g, settlingTime)
+}
+
+func (rn *renewer) hasWorkedFor(g *gang.Info, age time.Duration) bool {
 	o, program := rn.outcomes[g], &g.Ray.Program
 	isChanging := rn.victims.OfGang[g.ID] > 0 || (o != nil && (len(o.Bind) > 0 || o.Units > 0))
 	if isChanging || !g.HasMinimum || g.Finishing || g.Failure != nil || (program.Serve.IsKnown && !program.Serve.IsComplete) {
 		return false
-	}
-	age := settlingTime
-	if program.Serves && !program.Serve.IsKnown {
-		age = modelLoadingTime
 	}
 	return !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool {
 		// A worker of a RayService is never ready unless it has a replica.

@@ -72,7 +72,7 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 		old, p.Action = f.Plan.OldNodes[k], message.Plain("capmgr is replacing it")
 	}
 	if old.Obstacle != "" {
-		p.Action = message.Plain("The node stays for now, because " + string(old.Obstacle))
+		p.Action = message.Sentences(message.Plain("The node stays for now, because "+string(old.Obstacle)), message.ForOperators(old.Limit))
 	}
 	id, state := "outdated/", message.Plain("is outdated")
 	switch {

@@ -1,6 +1,11 @@
 package plan
 
-import "github.com/capmgr/capmgr/pkg/model/snapshot"
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
 
 // OldNode is a node that is outdated, about to go, needlessly expensive, or too unreliable for a service.
 type OldNode struct {
@@ -11,6 +16,8 @@ type OldNode struct {
 	LeavesSpot bool
 	// Obstacle is empty while the node is being replaced.
 	Obstacle NodeObstacle
+	// Limit says which limit is meant if the obstacle is LimitForbids. It may be empty.
+	Limit message.Text
 }
 
 // NodeObstacle is what keeps capmgr from replacing a node. It completes the sentence "The node stays, because".
@@ -21,6 +28,8 @@ const (
 	AwaitsTurn        NodeObstacle = "nodes are replaced a few at a time"
 	JustStarted       NodeObstacle = "its pods have only recently started"
 	JustMoved         NodeObstacle = "a replica moves at most once a day to save money"
+	IsSettling        NodeObstacle = "a workload on it has new pods that must first run for a while"
+	JustBought        NodeObstacle = "capmgr pauses for a few minutes before it buys another successor"
 	NotSettled        NodeObstacle = "a workload on it has other pods that are not ready"
 	WouldNotSurvive   NodeObstacle = "its work might not survive a move"
 	LosesTooMuch      NodeObstacle = "a move would lose more than it gains"
@@ -37,5 +46,5 @@ const (
 
 // PassesByItself reports whether nobody has to act for the node to be replaced.
 func (o NodeObstacle) PassesByItself() bool {
-	return o == "" || o == AwaitsTurn || o == JustStarted || o == JustMoved
+	return slices.Contains([]NodeObstacle{"", AwaitsTurn, JustStarted, JustMoved, IsSettling, JustBought}, o)
 }
