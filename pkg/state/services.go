@@ -14,8 +14,7 @@ import (
 
 // describeService says which of the rules for services apply to a gang.
 func (b *gangBuilder) describeService(g *snapshot.Gang) {
-	neverEnds := g.IsReplica() || g.Kind == "RayCluster"
-	g.StaysUp = neverEnds && (g.Serves() || g.Ray.Program.Serves) && !b.config.Scheduling.TreatServicesAsJobs
+	g.StaysUp = g.Serves() && g.NeverEnds() && !b.config.Scheduling.TreatServicesAsJobs
 	g.PredatesCapmgr = g.StaysUp && b.predatesCapmgr(g)
 }
 

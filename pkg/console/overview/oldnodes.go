@@ -87,7 +87,7 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 	}
 	neverEnds := func(p *snapshot.Pod) bool {
 		g := f.Snapshot.Gang(p.Gang)
-		return !p.BelongsToNode && !p.Terminating && (g == nil || g.IsReplica() || g.Kind == "RayCluster")
+		return !p.BelongsToNode && !p.Terminating && (g == nil || g.NeverEnds())
 	}
 	staysForGood := (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds))
 	if staysForGood || old.Obstacle == plan.ExceedsNodeBudget {

@@ -34,7 +34,7 @@ func (s *Snapshot) ProtectedUntil(g *Gang, d *BlockedDrain) time.Time {
 	case s.Limits.KeepsOutdatedNodes:
 	case g.IsAbandoned():
 		return d.Since
-	case g.Kind == "RayCluster" || g.IsReplica() || g.End != nil:
+	case g.NeverEnds() || g.End != nil:
 		return d.Since.Add(DrainNotice)
 	}
 	return time.Time{}

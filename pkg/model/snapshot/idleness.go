@@ -55,7 +55,7 @@ func (g *Gang) Idleness() Idleness {
 	if !g.Ray.AbandonedSince.IsZero() {
 		idle = g.idlenessAfterEnd()
 	}
-	if idle.Since.IsZero() || g.Serves() || g.Ray.NeedsAllPodsToStart || g.GivesWay() {
+	if idle.Since.IsZero() || g.IsDeclaredService() || g.Ray.NeedsAllPodsToStart || g.GivesWay() {
 		return Idleness{}
 	}
 	idle.MayRunUntil = g.MayRunUntil
@@ -157,16 +157,6 @@ func (g *Gang) SuspensionPreventedAt() time.Time {
 	return later(since, g.RayIdleSince()).Add(2 * g.Ray.IdleTimeout)
 }
 
-// inferencePriority is the value of the priority class inference.
-const inferencePriority = 125
-
-// Serves reports whether the gang is a service. A service has to be running when a request arrives, however rarely that happens.
-func (g *Gang) Serves() bool {
-	kinds := []string{"RayService", "Deployment", "LeaderWorkerSet"}
-	return slices.Contains(kinds, g.Kind) || slices.Contains(kinds, g.RootOwner.Kind) ||
-		g.Priority == inferencePriority || g.PriorityClass == "inference"
-}
-
 // ReportAt returns when the owner of an idle workload is warned, or zero if that does not happen.
 func (p IdlePolicy) ReportAt(idle Idleness) time.Time {
 	if idle.Since.IsZero() || p.After == 0 {
@@ -195,7 +185,7 @@ func (p IdlePolicy) SuspendableAt(idle Idleness) time.Time {
 // RunsUntil returns when a gang reaches the maximum runtime, or zero if no maximum applies to it. The runtime is measured from the start of
 // its oldest pod. If the policy is new, or the gang is new in the queue, the result leaves enough time for a warning.
 func (p IdlePolicy) RunsUntil(g *Gang) time.Time {
-	if p.MaxRuntime == 0 || g.Serves() {
+	if p.MaxRuntime == 0 || g.IsDeclaredService() {
 		return time.Time{}
 	}
 	var started time.Time

@@ -44,7 +44,7 @@ func IdleReplicas(g *snapshot.Gang, grp *snapshot.Subgroup) int {
 // also necessary, because the GPUs can no longer be observed once the workers are gone.
 func StaysIdle(g *snapshot.Gang, policy snapshot.IdlePolicy, now time.Time) bool {
 	if policy.Action == snapshot.ReportIdle || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr ||
-		g.Ray.NeedsAllPodsToStart || g.Serves() {
+		g.Ray.NeedsAllPodsToStart || g.IsDeclaredService() {
 		return false
 	}
 	since := g.RayIdleSince()

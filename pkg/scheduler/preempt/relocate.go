@@ -63,7 +63,7 @@ func isReplaced(v *Victim) bool {
 	switch g := v.Gang; {
 	case g.End != nil || slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
 		return false
-	case v.isFragile && !g.RunsRayJob() && !g.Serves(), v.Whole && g.FailsIfStopped(): // The pods may come back, but their program does not.
+	case v.isFragile && !g.RunsRayJob() && !g.IsDeclaredService(), v.Whole && g.FailsIfStopped(): // The pods may come back, but their program does not.
 		return false
 	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
 		return true
