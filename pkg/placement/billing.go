@@ -3,6 +3,7 @@ package placement
 import (
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -54,7 +55,7 @@ func (m *Model) RunningOnlyFor(placed []snapshot.PlannedChange) (nodes []*Node) 
 // isBilled reports whether the nodes of a bucket could be terminated to save money.
 func (m *Model) isBilled(b *bucket) bool {
 	g := m.snapshot.NodeGroup(b.group)
-	return g != nil && !b.isReserved && (b.availability != Free || len(g.Instances) > g.Min)
+	return g != nil && !b.isReserved && (b.availability != Free || !billing.HasFixedCost(g, len(g.Instances)))
 }
 
 func (m *Model) isReserved(n *snapshot.Node) bool {

@@ -130,7 +130,7 @@ func (m *Model) billOf(n *Node) bill {
 	}
 	n.bill, n.billedIn = bill{}, m.updates
 	group := m.snapshot.NodeGroup(n.Group)
-	if group == nil || group.IsReserved(n.InstanceID) || (n.Availability == Free && len(group.Instances) <= group.Min) {
+	if group == nil || !n.bucket.isBilled {
 		return n.bill
 	}
 	n.bill.price = float64(group.PriceIn(n.Zone)) / 1e6

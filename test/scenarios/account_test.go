@@ -240,7 +240,9 @@ func (a *account) checkBudgets(s *snapshot.Snapshot, p *plan.Plan) (err error) {
 			g = s.Gang(step.Beneficiary.GangID())
 			victim := s.Gang(step.Gang.GangID())
 			costsMore = g != nil && g.Queue != victim.Queue && victim.End == nil && slices.ContainsFunc(victim.Members, func(p *snapshot.Pod) bool {
-				return s.PodCost(p) > 0 && slices.ContainsFunc(step.Pods, func(evicted plan.PodRef) bool { return evicted.UID == p.UID })
+				n := s.Node(p.Node)
+				isBilled := n != nil && n.Group != "" && p.Request.MilliGPU > 0
+				return isBilled && slices.ContainsFunc(step.Pods, func(evicted plan.PodRef) bool { return evicted.UID == p.UID })
 			})
 		}
 		if g == nil || !costsMore || !a.isSpent(s, p, g.Queue) {

@@ -68,6 +68,22 @@ func (t *Tariff) StaysAnyway(g *snapshot.NodeGroup, n *snapshot.Node) bool {
 	return n.NodePool() == "" || n.Object.Labels["karpenter.sh/capacity-type"] == "reserved"
 }
 
+// IsPaidAnyway reports whether capmgr could save nothing by keeping work off a node, whose group has the given size. Unlike StaysAnyway,
+// which divides the bill for what has run, it covers nodes that do not exist yet, and those that only another autoscaler could remove.
+func (t *Tariff) IsPaidAnyway(n *snapshot.Node, groupSize int) bool {
+	g := t.snapshot.NodeGroup(n.Group)
+	if HasFixedCost(g, max(1, groupSize)) || g.IsReserved(n.InstanceID) {
+		return true
+	}
+	blocksRemoval := func(p *snapshot.Pod) bool { return p.BelongsToNode && p.BlocksNodeRemoval != "" }
+	return t.StaysAnyway(g, n) || slices.ContainsFunc(n.Pods, blocksRemoval)
+}
+
+// HasFixedCost reports whether all nodes of a group are paid for anyway at the given size. The group is nil for the nodes outside the groups.
+func HasFixedCost(g *snapshot.NodeGroup, size int) bool {
+	return g == nil || g.OnlyReserved() || size <= g.Min
+}
+
 // FixedNodes returns the names of a group's reserved nodes, and of the oldest other nodes that make up its minimum size.
 func (t *Tariff) FixedNodes(g *snapshot.NodeGroup) map[string]bool {
 	if fixed, isKnown := t.fixed[g]; isKnown {

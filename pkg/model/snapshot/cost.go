@@ -38,17 +38,3 @@ func (g *NodeGroup) Cost() (total Cost) {
 	}
 	return total
 }
-
-// PodCost returns a pod's share of the hourly cost of its node, in proportion to its GPUs. It is 0 for a pod that has no node, or whose
-// node belongs to no node group.
-func (s *Snapshot) PodCost(p *Pod) Dollars {
-	n := s.Node(p.Node)
-	if n == nil || n.Allocatable.MilliGPU == 0 {
-		return 0
-	}
-	g := s.NodeGroup(n.Group)
-	if g == nil {
-		return 0
-	}
-	return g.PriceIn(n.Zone) * Dollars(p.Request.MilliGPU) / Dollars(n.Allocatable.MilliGPU)
-}

@@ -99,12 +99,7 @@ func (s *Starts) mayUse(queue, group string) bool {
 // IsPaidAnyway reports whether a node costs the same with and without new work. That is not true for the nodes of a CapacityBuffer or of
 // minGPUs, because they are replaced as soon as somebody uses them.
 func (l *Account) IsPaidAnyway(n *placement.Node) bool {
-	g := l.snapshot.NodeGroup(n.Group)
-	if g == nil || g.OnlyReserved() || g.IsReserved(n.InstanceID) || l.tariff.StaysAnyway(g, n.Node) {
-		return true
-	}
-	blocksRemoval := func(p *snapshot.Pod) bool { return p.BelongsToNode && p.BlocksNodeRemoval != "" }
-	return (g.Min > 0 && l.Nodes(g.Name) <= g.Min) || slices.ContainsFunc(n.Pods, blocksRemoval)
+	return l.tariff.IsPaidAnyway(n.Node, l.Nodes(n.Group))
 }
 
 // exceeded returns the limits that a queue would exceed after an arrival. If isAlone is true, the whole node counts, as in a purchase.
