@@ -17,7 +17,7 @@ type decider struct {
 	promises promises
 	pricer   pricer
 	finder   finder
-	spot     spotFilter
+	filter   nodeFilter
 	holds    holds
 	chooser  chooser
 	reserver reserver
@@ -42,9 +42,9 @@ func newDecider(s *Scheduler) *decider {
 		d.chooser.spareNodes = d.fleet.spareNodesNow
 	}
 	if s.nodes.HasSpot() {
-		d.spot.shunned, s.nodes.Shuns = map[*snapshot.Pod]shunned{}, d.spot.shuns
+		d.filter.shunned, s.nodes.Shuns = map[*snapshot.Pod]shunned{}, d.filter.shuns
 	}
-	d.spot.watchOutdatedNodes()
+	d.filter.watchOutdatedNodes()
 	d.writer.reportQueues()
 	d.accounts.reportBudgets()
 	d.explainer = explain.New(explain.Decision{
@@ -83,11 +83,11 @@ func (d *decider) connect() {
 		unschedulable: map[podSet]facts.Result{},
 		room:          map[*gang.Info][]*placement.Node{},
 	}
-	d.spot = spotFilter{decision: d.decision, rules: &d.rules, promises: &d.promises, wishes: wishes{finder: &d.finder}}
+	d.filter = nodeFilter{decision: d.decision, rules: &d.rules, promises: &d.promises, wishes: wishes{finder: &d.finder}}
 	d.holds = holds{decision: d.decision, accounts: &d.accounts, finder: &d.finder, trials: map[*queue.Queue]int{}}
 	d.chooser = chooser{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, promises: &d.promises, pricer: &d.pricer, finder: &d.finder,
-		spot: &d.spot, holds: &d.holds,
+		filter: &d.filter, holds: &d.holds,
 	}
 	d.reserver = reserver{
 		decision: d.decision, rules: &d.rules, finder: &d.finder, holds: &d.holds,
@@ -110,6 +110,6 @@ func (d *decider) connect() {
 	d.fleet = fleet{
 		decision: d.decision, accounts: &d.accounts, rules: &d.rules, finder: &d.finder, turns: &d.turns, grants: &d.grants,
 	}
-	d.renewer = renewer{decision: d.decision, turns: &d.turns, finder: &d.finder, spot: &d.spot, fleet: &d.fleet}
+	d.renewer = renewer{decision: d.decision, turns: &d.turns, finder: &d.finder, filter: &d.filter, fleet: &d.fleet}
 	d.writer = writer{decision: d.decision, rules: &d.rules, promises: &d.promises, turns: &d.turns}
 }

@@ -13,21 +13,21 @@ import (
 
 // avoidPredecessors keeps the new workers of a service off the nodes of those that they replace, if other nodes can be ready within the
 // notice.
-func (sp *spotFilter) avoidPredecessors(item *queue.Item) {
-	if sp.areWaived || !canOverlap(item) {
+func (nf *nodeFilter) avoidPredecessors(item *queue.Item) {
+	if nf.areWaived || !canOverlap(item) {
 		return
 	}
-	if sp.avoidsPredecessors == nil {
-		sp.watchPredecessors()
+	if nf.avoidsPredecessors == nil {
+		nf.watchPredecessors()
 	}
 	for _, p := range item.Pods {
-		sp.avoidsPredecessors[p] = true
+		nf.avoidsPredecessors[p] = true
 	}
-	if trial := sp.tryShunning(item); trial.fits && trial.boot < snapshot.SpotNotice {
+	if trial := nf.tryShunning(item); trial.fits && trial.boot < snapshot.SpotNotice {
 		return
 	}
 	for _, p := range item.Pods {
-		delete(sp.avoidsPredecessors, p)
+		delete(nf.avoidsPredecessors, p)
 	}
 }
 
@@ -49,11 +49,11 @@ func canOverlap(item *queue.Item) bool {
 	})
 }
 
-func (sp *spotFilter) watchPredecessors() {
-	sp.avoidsPredecessors = map[*snapshot.Pod]bool{}
-	shunsOthers := sp.nodes.Shuns
-	sp.nodes.Shuns = func(p *snapshot.Pod, n *placement.Node) bool {
-		return (sp.avoidsPredecessors[p] && needsRoomOfPredecessor(p, n)) || (shunsOthers != nil && shunsOthers(p, n))
+func (nf *nodeFilter) watchPredecessors() {
+	nf.avoidsPredecessors = map[*snapshot.Pod]bool{}
+	shunsOthers := nf.nodes.Shuns
+	nf.nodes.Shuns = func(p *snapshot.Pod, n *placement.Node) bool {
+		return (nf.avoidsPredecessors[p] && needsRoomOfPredecessor(p, n)) || (shunsOthers != nil && shunsOthers(p, n))
 	}
 }
 

@@ -34,7 +34,7 @@ type renewer struct {
 	*decision
 	turns  *turns
 	finder *finder
-	spot   *spotFilter
+	filter *nodeFilter
 	fleet  *fleet
 
 	// warm has the empty outdated nodes that need a successor, with the queue for which each is kept.

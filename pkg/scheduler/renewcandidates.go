@@ -180,7 +180,7 @@ func (rn *renewer) expensiveNodes() (all []*renewal) {
 
 // loadOf also returns the largest pod of a gang on the node, or nil if there is none.
 func (rn *renewer) loadOf(n *snapshot.Node) (l load, largest *snapshot.Pod) {
-	l = load{group: n.Group, zone: n.Zone, suitsSpot: rn.spot.shunned != nil}
+	l = load{group: n.Group, zone: n.Zone, suitsSpot: rn.filter.shunned != nil}
 	for _, p := range n.Pods {
 		if p.BelongsToNode || p.Sharing.HeldGroup != "" {
 			continue

@@ -113,7 +113,7 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 		item.Unit = &gang.Unit{}
 	}
 	if r.saving > 0 || !rn.snapshot.IsSpot(r.node) { // Pods that already run on Spot nodes may have no choice.
-		rn.spot.shunSpotForMove(item)
+		rn.filter.shunSpotForMove(item)
 	}
 	purchase := rn.newPurchase(again)
 	purchase.Replace(r.node, len(t.requests), r.saving > 0 || r.leavesSpot)

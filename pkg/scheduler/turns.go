@@ -62,7 +62,7 @@ func (tu *turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 	checkpoint := tu.journal.Checkpoint()
 	result, holders := tu.scheduleOverHolders(item)
 	// The trial for a wish does not know all that can refuse a purchase, such as a monthly budget.
-	if filter := tu.chooser.spot; !result.Holds && filter.dropWishes(item) {
+	if filter := tu.chooser.filter; !result.Holds && filter.dropWishes(item) {
 		tu.journal.Rollback(checkpoint)
 		filter.areWaived = true
 		result, holders = tu.scheduleOverHolders(item)
