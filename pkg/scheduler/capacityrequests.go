@@ -189,7 +189,7 @@ func (rq *requests) abandonPurchase(b *snapshot.CapacityRequest, result facts.Re
 		rq.updateRequest(b, plan.RequestReleased, facts.RestNotAdded, nil)
 		return
 	}
-	isBadLuck := g.HasMinimum || g.PurchaseAttempts <= maxUnluckyPurchases
+	isBadLuck := g.HasMinimum || g.PurchaseAttempts-b.EarlierRefusals <= maxUnluckyPurchases
 	if isBadLuck && rq.recovery.getsRoom(result.Item) {
 		rq.updateRequest(b, plan.RequestReleased, facts.RestIsFreed, nil)
 		return

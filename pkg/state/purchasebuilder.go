@@ -64,6 +64,12 @@ func (b *purchaseBuilder) addRecentPurchases() {
 
 // addCapacityRequests adds the open CapacityRequests.
 func (b *purchaseBuilder) addCapacityRequests() {
+	refusals := map[snapshot.GangID]int32{}
+	for _, r := range b.requests {
+		if slices.ContainsFunc(r.Status.Nodes, hasShortage) && !isPartlyFilled(r) {
+			refusals[gangOf(r)]++
+		}
+	}
 	for _, r := range b.purchases.requests {
 		if isClosed(r) || r.DeletionTimestamp != nil {
 			continue
@@ -77,6 +83,8 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			Queue:     r.Spec.Queue,
 			Warm:      r.Spec.Gang.KeepsWarm(),
 			IsCanary:  isCanary(r),
+
+			EarlierRefusals: refusals[gangOf(r)],
 		}
 		if r.Spec.Gang.ReplacesNode() {
 			request.Replaces = r.Spec.Gang.Name
