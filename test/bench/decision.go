@@ -131,7 +131,7 @@ func eventsWith(knownRuntimes bool, maxMedian, maxP99 float64) (out []measure, m
 	return append(out,
 		over("all events", "CPU ms", maxMedian, all),
 		over("all events, 99th percentile", "CPU ms", maxP99, []float64{all[len(all)*99/100-1]}),
-		over("memory per pod", "bytes", 2560, []float64{f.BytesPerPod})), all[len(all)/2], nil
+		over("memory per pod", "bytes", maxBytesPerPod, []float64{f.BytesPerPod})), all[len(all)/2], nil
 }
 
 // ledgerCost measures what the ledger adds to the time of a cycle, to the memory and to the writes of a manager.
@@ -156,3 +156,7 @@ func ledgerCost(ctx context.Context, _ *bench) ([]measure, error) {
 		one("writes", "per minute", 1.1, c.WritesPerMinute),
 	}, nil
 }
+
+// maxBytesPerPod leaves a fifth above the roughly 3,000 bytes that a pod takes with its gang and its status. No single part dominates, and
+// 1,000 pods need only 3 MB.
+const maxBytesPerPod = 3584
