@@ -70,7 +70,7 @@ var experiments = []experiment{
 	{name: "empty-pool-budget", title: "A Spot pool that is empty for an hour a day, one job may move at a time", measuresMoves: true,
 		groups: bothKinds, spotLifetime: day, change: allOf(emptyPools, addCheckpoints, oneJobAtATime)},
 	{name: "empty-pool-periodic", title: "A Spot pool that is empty for an hour a day, periodic checkpoints", measuresMoves: true,
-		groups: bothKinds, spotLifetime: day, change: allOf(emptyPools, checkpointsInOneOf(1)), goals: series.gentleMoves},
+		groups: bothKinds, spotLifetime: day, change: allOf(emptyPools, checkpointsInOneOf(1)), goals: series.returnsToSpot},
 	{name: "sold-out-sizes", title: "Three on-demand sizes that are often sold out, jobs that save on eviction", measuresMoves: true,
 		groups: sizesForSmallTeams, change: allOf(addRefusals, addCheckpoints), goals: series.movesPayOff},
 }
