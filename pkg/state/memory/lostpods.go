@@ -49,6 +49,9 @@ func (c *gangChange) record() {
 		return
 	}
 	c.Losses[workload].editPods(c.noteDeparture)
+	if c.after != nil && c.after.Ray.Net.IsUsed && !c.before.Ray.Net.IsUsed { // A guess of capmgr may have failed the job.
+		c.lossOf(c.before).DisturbedAt = c.current.Now
+	}
 	left := slices.DeleteFunc(confirmedOnlyIn(c.before, c.after), c.isUnwanted)
 	if len(left) == 0 {
 		return
