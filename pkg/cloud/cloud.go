@@ -135,6 +135,8 @@ type NodeGroup struct {
 	Limits []Limit `json:",omitempty"`
 	// Disruption is nil if the provider does not restrict the replacement of instances.
 	Disruption *DisruptionPolicy `json:",omitempty"`
+	// Weight is the weight of the group's NodePool. Groups with a higher weight are preferred.
+	Weight int `json:",omitempty"`
 }
 
 // DisruptionPolicy says how many instances of a NodePool may be replaced now. See snapshot.DisruptionPolicy.

@@ -75,6 +75,8 @@ type buyer struct {
 	bought    []boughtNode
 	// shared has the result of sharedTypes for each role that has needed a node.
 	shared map[role][]string
+	// heaviest has the highest weight from which a role can get each kind of node. It is nil if no offer has a weight.
+	heaviest map[contest]int
 
 	// setbacks and stuck record what went wrong. They are not rolled back with the attempts of the placement, so that the status can say
 	// why no attempt succeeded.
@@ -93,9 +95,10 @@ type choice struct {
 	rank int
 }
 
-// compareStanding compares two choices by everything that comes before their price.
-func (c *choice) compareStanding(other *choice) int {
-	return cmp.Or(cmp.Compare(c.tier, other.tier), cmp.Compare(c.turn, other.turn), cmp.Compare(c.preference, other.preference))
+// compareStanding compares two choices for a role by everything that comes before their price.
+func (b *buyer) compareStanding(r role, x, y *choice) int {
+	return cmp.Or(cmp.Compare(x.tier, y.tier), cmp.Compare(x.turn, y.turn), cmp.Compare(x.preference, y.preference),
+		cmp.Compare(b.weightForgone(r, x), b.weightForgone(r, y)))
 }
 
 // tier ranks the kinds of offers. A lower tier is preferred regardless of price.
@@ -173,6 +176,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[plac
 	return func(yield func(placement.Option) bool) {
 		r, why := roleOf(pods[0]), b.setbackOf(pods[0])
 		if _, known := b.shared[r]; !known {
+			b.findHeaviest(pods, s)
 			b.shared[r] = b.sharedTypes(pods)
 		}
 		next, rest := b.nextFor(r)
@@ -254,7 +258,7 @@ func (b *buyer) inOrder(pod *snapshot.Pod) []*choice {
 		}
 	}
 	slices.SortStableFunc(estimates, func(x, y estimate) int {
-		return cmp.Or(x.compareStanding(y.choice), cmp.Compare(x.price, y.price), cmp.Compare(x.nodes, y.nodes))
+		return cmp.Or(b.compareStanding(roleOf(pod), x.choice, y.choice), cmp.Compare(x.price, y.price), cmp.Compare(x.nodes, y.nodes))
 	})
 	choices := make([]*choice, len(estimates))
 	for k, e := range estimates {
@@ -320,10 +324,10 @@ func (b *buyer) tally(c *choice, nodes int) {
 
 // Cost implements placement.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
 // off, give each offer its turn, keep the GPU pods in one zone, use reserved instances, give equal pods one GPU model from one entry of
-// the queue's list, follow that list, keep fragile work off Spot nodes, leave room for followers, cost little, and use
-// few node groups and nodes.
+// the queue's list, follow that list, keep fragile work off Spot nodes, follow the weights of NodePools, leave room for followers,
+// cost little, and use few node groups and nodes.
 func (b *buyer) Cost() []int64 {
-	var reserved, turns, unlike, gpuPreference, preference, fragile, unshared, price, scattered int64
+	var reserved, turns, unlike, gpuPreference, preference, fragile, forgone, unshared, price, scattered int64
 	worst, billed := regularTier, map[role][]boughtNode{}
 	for _, n := range b.bought {
 		worst = max(worst, n.tier)
@@ -338,6 +342,7 @@ func (b *buyer) Cost() []int64 {
 		first, percent := nodes[0], int64(100)
 		for _, n := range nodes {
 			turn, sum = max(turn, n.turn), sum+int64(n.price)
+			forgone = max(forgone, int64(b.weightForgone(r, n.choice)))
 			if n.choice != first.choice {
 				scattered = 1
 			}
@@ -361,7 +366,7 @@ func (b *buyer) Cost() []int64 {
 	}
 	zones := min(max(int64(len(b.Nodes.Zones(b.gang.Gang))), 1), 2)
 	return []int64{
-		int64(worst), turns, zones, -reserved, unlike, gpuPreference, preference, fragile, unshared, price, scattered, int64(len(b.bought)),
+		int64(worst), turns, zones, -reserved, unlike, gpuPreference, preference, fragile, forgone, unshared, price, scattered, int64(len(b.bought)),
 	}
 }
 

@@ -29,6 +29,8 @@ type Offer struct {
 
 	// preference is the position of the node group in the list of a queue, or 0 if the queue has no list.
 	preference int
+	// weight is the weight of the NodePool, or 0 if the queue has a list.
+	weight int
 	// liftedInterruption is the InterruptedAt of a group whose pause does not apply to this offer.
 	liftedInterruption time.Time
 
@@ -71,7 +73,7 @@ func Offers(s *snapshot.Snapshot) []Offer {
 		for _, zone := range g.Zones {
 			o := offerOf(s.Now, g.In(zone.Name), limitsCost)
 			if zone.NotSold {
-				o = Offer{Group: o.Group, Template: o.Template, BootTime: o.BootTime, Unavailable: NotSold}
+				o = Offer{Group: o.Group, Template: o.Template, BootTime: o.BootTime, Unavailable: NotSold, weight: o.weight}
 			}
 			offers = append(offers, o)
 		}
@@ -83,7 +85,7 @@ func offerOf(now time.Time, g *snapshot.NodeGroup, limitsCost bool) Offer {
 	if g.OnlyReserved() {
 		g = limits.WithoutPrice(g)
 	}
-	o := Offer{Group: g, Template: g.Template, BootTime: g.ExpectedBootTime}
+	o := Offer{Group: g, Template: g.Template, BootTime: g.ExpectedBootTime, weight: g.Weight}
 	switch {
 	case g.ObservationError != "":
 		o.Unavailable = NotObserved

@@ -100,8 +100,8 @@ func IsClearlyLess(price, than snapshot.Dollars) bool {
 
 // MayStandIn reports whether work may be moved from one node group to another to save money. A program that works on one GPU model may be
 // slower on another, or run out of memory.
-func MayStandIn(g, old *snapshot.NodeGroup, request snapshot.Resources) bool {
-	return !g.PriceUnknown && (request.MilliGPU == 0 || g.GPUModel == old.GPUModel)
+func (p *Purchase) MayStandIn(g, old *snapshot.NodeGroup, request snapshot.Resources) bool {
+	return !g.PriceUnknown && !p.isLighter(g, old) && (request.MilliGPU == 0 || g.GPUModel == old.GPUModel)
 }
 
 // MayUndercut reports whether any offer could cost less than the nodes of a group.
@@ -125,7 +125,7 @@ func (p *Purchase) SavingOn(
 		o := &p.offers[k]
 		isOnSale := o.Group.Price > 0 && !o.Group.NeedsPods && (o.Unavailable == Available || o.Unavailable == BackingOff)
 		wouldBeChosen := o.preference < preference || (o.preference == preference && (choosesSpot || isOnDemand(*o)))
-		if !isOnSale || !wouldBeChosen || !MayStandIn(o.Group, old, request) {
+		if !isOnSale || !wouldBeChosen || !p.MayStandIn(o.Group, old, request) {
 			continue
 		}
 		price := snapshot.Dollars(p.likelyPrice(o)) * snapshot.Dollars(max(1, leastNodes(request, *o)))

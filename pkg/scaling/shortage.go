@@ -86,7 +86,8 @@ func (p *Purchase) shortageOn(pods []*snapshot.Pod, dearest *Offer, nodes []*Off
 	offers, _ := p.OffersOf(p.queues) // A replacement has dropped the sold-out ones from its own.
 	for k := range offers {
 		o := &offers[k]
-		if p.soldOutSince(o).IsZero() || isSpot(*o) != isSpot(*dearest) || !p.suits(pods[0], o) {
+		differsOnlyInPrice := isSpot(*o) == isSpot(*dearest) && o.weight == dearest.weight
+		if p.soldOutSince(o).IsZero() || !differsOnlyInPrice || !p.suits(pods[0], o) {
 			continue
 		}
 		count := nodesFor(pods, o)

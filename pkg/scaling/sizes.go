@@ -71,7 +71,7 @@ func (b *buyer) contenders(pods []*snapshot.Pod, s *placement.Search) (found []*
 		return nil
 	}
 	for _, c := range b.inOrder(pods[0]) {
-		if len(found) > 0 && c.compareStanding(found[0]) > 0 {
+		if len(found) > 0 && b.compareStanding(roleOf(pods[0]), c, found[0]) > 0 {
 			break
 		}
 		isKnown := slices.ContainsFunc(found, func(other *choice) bool { return other.Group.Name == c.Group.Name })

@@ -55,13 +55,14 @@ func (m *Market) withoutInterruptionPause(o Offer) Offer {
 	g := *o.Group
 	g.InterruptedAt = time.Time{}
 	lifted := offerOf(m.Snapshot.Now, &g, m.Snapshot.LimitsCost())
-	lifted.preference, lifted.liftedInterruption = o.preference, o.Group.InterruptedAt
+	lifted.preference, lifted.weight, lifted.liftedInterruption = o.preference, o.weight, o.Group.InterruptedAt
 	return lifted
 }
 
 // warmOffers returns the offers for a queue's warm minimum in the order in which to try them. On-demand nodes come first, because any work
 // can use them.
 func (m *Market) warmOffers(queues []string, offers []Offer) []Offer {
+	offers = heaviestFirst(offers)
 	if m.spotPolicyFor(queues, offers) != snapshot.SpotCheapest {
 		offers = slices.Concat(slices.DeleteFunc(slices.Clone(offers), isSpot), slices.DeleteFunc(slices.Clone(offers), isOnDemand))
 		slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.preference, b.preference) })

@@ -13,7 +13,7 @@ func (b *buyer) hasEqualZones() bool {
 		instanceType, capacityType string
 		free                       snapshot.Resources
 		price                      snapshot.Dollars
-		preference, class          int
+		preference, weight, class  int
 		limitedGroup               string // Equal groups may have different room left.
 	}
 	classes := slices.CompactFunc(slices.Clone(b.pods), func(x, y *snapshot.Pod) bool { return x.Class == y.Class })
@@ -24,7 +24,10 @@ func (b *buyer) hasEqualZones() bool {
 		if hasHistory || c.tier != regularTier || c.Unavailable != Available {
 			return false
 		}
-		t := terms{instanceType: c.instanceType(), capacityType: g.CapacityType, free: c.Template.Free(), price: g.Price, preference: c.preference}
+		t := terms{
+			instanceType: c.instanceType(), capacityType: g.CapacityType, free: c.Template.Free(), price: g.Price,
+			preference: c.preference, weight: c.weight,
+		}
 		if b.Limits.Refusal(b.queues, g, len(b.pods)) != nil {
 			t.limitedGroup = g.Name
 		}

@@ -174,7 +174,7 @@ func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, 
 		return g == nil || rn.staysFor(v, n, r) || !rn.wouldBeExpensive(n, r, v, prices)
 	case g == nil: // Its price is unknown, and its autoscaler may be about to remove it.
 		return v.RunsOn(n.Name) || (r.buysNothing() && n.Zone == r.node.Zone)
-	case !scaling.MayStandIn(g, r.group, v.Request) && !rn.isAskedFor(r):
+	case !prices.MayStandIn(g, r.group, v.Request) && !rn.isAskedFor(r):
 		return false
 	case v.Gang.StaysUp && n.RunsWork() && !rn.staysFor(v, n, r):
 		return false

@@ -25,6 +25,7 @@ type Group struct {
 	PlacementGroup string
 	Limits         []cloud.Limit
 	Disruption     *cloud.DisruptionPolicy
+	Weight         int
 
 	// Shape describes the nodes of the group.
 	Shape cloud.NodeTemplate
@@ -203,6 +204,7 @@ func (g *Group) list() cloud.NodeGroup {
 		PlacementGroup: g.PlacementGroup,
 		Limits:         g.Limits,
 		Disruption:     g.Disruption,
+		Weight:         g.Weight,
 	}
 	out.Instances = slices.Grow(out.Instances, len(g.Instances))
 	for _, i := range g.Instances[:max(0, len(g.Instances)-g.Unlisted)] {

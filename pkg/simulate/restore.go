@@ -137,6 +137,7 @@ func groupOf(g cloud.NodeGroup, nodes map[string]string) *Group {
 		ListError:     g.Err,
 		Limits:        g.Limits,
 		Disruption:    g.Disruption,
+		Weight:        g.Weight,
 	}
 	for _, i := range g.Instances {
 		out.Instances = append(out.Instances, &Instance{

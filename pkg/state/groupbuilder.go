@@ -107,6 +107,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 		g.ProviderLimits = append(g.ProviderLimits, snapshot.ProviderLimit(limit))
 	}
 	g.Disruption = (*snapshot.DisruptionPolicy)(observed.Disruption)
+	g.Weight = observed.Weight
 	b.groups.setGroupPrice(g, config, observed)
 	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
 	for _, i := range b.groups.sortedInstances[g.Name] {

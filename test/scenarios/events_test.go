@@ -208,6 +208,7 @@ var events = map[string]struct {
 	"expect-alerts":       {1, "N: fail unless N gangs raise CapmgrWorkloadFailing", expectAlerts},
 	"node-claim":          {2, "NODE drifted|DURATION: its NodeClaim drifts, or has this terminationGracePeriod", setNodeClaim},
 	"agent-lacks-library": {1, "PREFIX: on such nodes, an older capmgr-agent reports that it cannot load NVIDIA's library", agentLacksLibrary},
+	"weight":              {2, "GROUP N: its NodePool has this weight", setWeight},
 	"pod-event":           {4, "PATTERN REASON COUNT TEXT: the bound pods whose names match get this event now", podEvent},
 
 	"expect-protected": {2, "PREFIX N: fail unless N pods whose names begin so have do-not-disrupt", expectProtected},

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/health"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
@@ -85,4 +86,12 @@ func agentLacksLibrary(s *scenario, args []string) (_ string, err error) {
 		}
 	}
 	return "", err
+}
+
+func setWeight(s *scenario, args []string) (string, error) {
+	weight, err := strconv.Atoi(args[1])
+	if err != nil {
+		return "", err
+	}
+	return "", s.world.ChangeGroup(args[0], func(g *simulate.Group) { g.Weight = weight })
 }

@@ -49,6 +49,7 @@ type nodePool struct {
 		} `json:"template"`
 		Limits     corev1.ResourceList `json:"limits"`
 		Replicas   *int64              `json:"replicas"`
+		Weight     int                 `json:"weight"`
 		Disruption disruption          `json:"disruption"`
 	} `json:"spec"`
 }

@@ -40,3 +40,12 @@ func TestAutoModeKeepsItsExpiryAndUsesTheLocalDisk(t *testing.T) {
 		}
 	}
 }
+
+func TestWeight(t *testing.T) {
+	inCluster(t, "of the NodePool", func(c *cluster) {
+		c.change("\n  template:", "\n  weight: 50\n  template:")
+		if got := c.observe(group("g5.xlarge"))[0].Weight; got != 50 {
+			c.Errorf("got %d", got)
+		}
+	})
+}

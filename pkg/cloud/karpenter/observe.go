@@ -94,6 +94,7 @@ func (p *observedPool) describe(g cloud.GroupConfig) cloud.NodeGroup {
 		LaunchVersion: p.version(),
 		Reservations:  p.reservationsOf(g),
 		Disruption:    p.policy,
+		Weight:        p.Spec.Weight,
 	}
 	if out.Zones = p.zones(g); len(out.Zones) == 1 {
 		out.Zone, out.Zones = out.Zones[0], nil

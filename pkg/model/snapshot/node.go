@@ -252,6 +252,7 @@ type NodeGroup struct {
 
 	ProviderLimits []ProviderLimit   // ProviderLimits apply in addition to Max.
 	Disruption     *DisruptionPolicy // Disruption is nil if the provider has no such policy.
+	Weight         int               // Weight is the weight of its NodePool, or 0.
 
 	Desired  int  // Desired is the desired size in the cloud. It exceeds the number of instances while another client scales the group up.
 	Updating bool // Updating is true while the cloud replaces instances. It needs the new ones although no pod runs on them yet.
