@@ -95,6 +95,8 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 	switch {
 	case obstacle != "":
 		return nil, obstacle
+	case !r.isEnding && !g.GetsNewPods():
+		return nil, plan.GetsNoNewPods
 	case v == nil || (!r.isEnding && !rn.preemption.MayMove(v)):
 		return nil, plan.WouldNotSurvive
 	case !v.Whole && !r.isEnding && slices.ContainsFunc(v.Pods, isNeeded):

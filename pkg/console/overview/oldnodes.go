@@ -100,6 +100,7 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 // remedies has the advice for the obstacles against which a restart does not help, or is not needed.
 var remedies = map[plan.NodeObstacle]string{
 	plan.NotSettled:        "If this lasts, check the newest pods of that workload",
+	plan.GetsNoNewPods:     "Correct what the status of that workload names",
 	plan.HasLastReplica:    "Add a replica, or roll out the service",
 	plan.PodBudgetForbids:  "Let the PodDisruptionBudget allow one unavailable pod",
 	plan.NodePoolForbids:   "Check spec.disruption of the NodePool, and whether its template has karpenter.sh/do-not-disrupt",

@@ -32,6 +32,7 @@ const (
 	JustBought        NodeObstacle = "capmgr pauses for a few minutes before it buys another successor"
 	NotSettled        NodeObstacle = "a workload on it has other pods that are not ready"
 	WouldNotSurvive   NodeObstacle = "its work might not survive a move"
+	GetsNoNewPods     NodeObstacle = "a workload on it could not get new pods"
 	LosesTooMuch      NodeObstacle = "a move would lose more than it gains"
 	HasLastReplica    NodeObstacle = "a service has no other replica that would keep serving"
 	HasRayHead        NodeObstacle = "a Ray head cannot be moved by itself"
