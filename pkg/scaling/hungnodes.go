@@ -38,7 +38,7 @@ func FindHungNodes(s *snapshot.Snapshot, notable []*snapshot.Node) HungNodes {
 
 // TerminationOf returns when a node is terminated unless it recovers, or zero if it is not hung or has to stay. The node may be nil.
 func (h HungNodes) TerminationOf(n *snapshot.Node) time.Time {
-	timeout := h.snapshot.Limits.UnreadyNodeTimeout
+	timeout := h.snapshot.Scheduling.UnreadyNodeTimeout
 	if n == nil || n.NotReadySince.IsZero() || h.AreTooMany || timeout == 0 || isRemovable(n) {
 		return time.Time{}
 	}

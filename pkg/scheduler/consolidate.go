@@ -25,8 +25,8 @@ const (
 // They cover the gangs that save their work when they are evicted. If consolidation is configured, they also cover the elastic replicas and
 // single pods on expensive nodes.
 func (rn *renewer) sparableNodes() (all []*renewal) {
-	limits := rn.snapshot.Limits
-	isWanted := limits.MinConsolidationPrice > 0 || (limits.MovesCheckpointedWork && rn.checkpointing > 0)
+	scheduling := rn.snapshot.Scheduling
+	isWanted := scheduling.MinConsolidationPrice > 0 || (scheduling.MovesCheckpointedWork && rn.checkpointing > 0)
 	if !isWanted || !rn.calm() {
 		return nil
 	}
@@ -56,7 +56,7 @@ func (rn *renewer) sparableNodes() (all []*renewal) {
 
 // isExpensive reports whether the configured consolidation applies to a node.
 func (rn *renewer) isExpensive(n *snapshot.Node) bool {
-	least := rn.snapshot.Limits.MinConsolidationPrice
+	least := rn.snapshot.Scheduling.MinConsolidationPrice
 	return least > 0 && rn.snapshot.NodeGroup(n.Group).Price >= least
 }
 
@@ -68,7 +68,7 @@ func (rn *renewer) isAskedFor(r *renewal) bool { return r.buysNothing() && rn.is
 func (rn *renewer) isCheapToMove(p *snapshot.Pod) bool {
 	g := rn.gangs[p.Gang]
 	isJob := g != nil && !g.StaysUp && len(g.Running) <= maxRestartedPods
-	return isJob && rn.snapshot.Limits.MovesCheckpointedWork && preempt.SavesWhenEvicted(g, p)
+	return isJob && rn.snapshot.Scheduling.MovesCheckpointedWork && preempt.SavesWhenEvicted(g, p)
 }
 
 // calm reports whether no gang could use free capacity, and no eviction, purchase, relocation or reservation is in progress.

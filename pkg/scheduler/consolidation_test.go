@@ -19,8 +19,8 @@ func TestConsolidation(t *testing.T) {
 	}{
 		"pod above the minimum":         {func(*testCluster) {}, evicted},
 		"another GPU model":             {func(c *testCluster) { c.NodeGroups[0].GPUModel = "L4" }, evicted},
-		"node below the minimum price":  {func(c *testCluster) { c.Limits.MinConsolidationPrice = 5 * dollar }, nil},
-		"consolidation disabled":        {func(c *testCluster) { c.Limits.MinConsolidationPrice = 0 }, nil},
+		"node below the minimum price":  {func(c *testCluster) { c.Scheduling.MinConsolidationPrice = 5 * dollar }, nil},
+		"consolidation disabled":        {func(c *testCluster) { c.Scheduling.MinConsolidationPrice = 0 }, nil},
 		"gang at its minimum":           {func(c *testCluster) { c.Gangs[0].Groups[0].Min = 2 }, nil},
 		"no free capacity elsewhere":    {func(c *testCluster) { c.addGang("more", "q", train, 1, 1, 1) }, nil},
 		"free capacity in another zone": {func(c *testCluster) { c.Nodes[1].Zone = "b" }, nil},
@@ -48,7 +48,7 @@ func TestConsolidation(t *testing.T) {
 			c.addQueue("q", "", unlimited, unlimited)
 			c.addIdleNodes(c.addNodeGroup("expensive", "a", 4, 4*dollar), 1, time.Hour)
 			c.addIdleNodes(c.addNodeGroup("cheap", "a", 2, dollar), 1, time.Hour)
-			c.Limits.MinConsolidationPrice = 2 * dollar
+			c.Scheduling.MinConsolidationPrice = 2 * dollar
 			g := c.addGang("wide", "q", train, 1, 2, 1, 0)
 			for k := range g.Members {
 				c.Nodes[k].IdleSince, g.Members[k].Ready = time.Time{}, true
@@ -69,7 +69,7 @@ func TestConsolidationOfSinglePods(t *testing.T) {
 			c := newTestCluster(t)
 			c.addQueue("q", "", unlimited, unlimited)
 			c.addIdleNodes(c.addNodeGroup("expensive", "a", 4, 4*dollar), 2, time.Hour)
-			c.Limits.MinConsolidationPrice = dollar
+			c.Scheduling.MinConsolidationPrice = dollar
 			for k, name := range []string{"one", "two"} {
 				g := c.addGang(name, "q", train, 1, 1, k)
 				c.Nodes[k].IdleSince, g.Members[0].Ready = time.Time{}, true

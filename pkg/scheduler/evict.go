@@ -140,7 +140,7 @@ func (fi *finder) isOnNewNode(p *snapshot.Pod) bool {
 // evictsTooMany reports whether the decision has exceeded its limit on evictions. before is the number of pods that had been evicted before
 // the current preemptor. The first preemptor is exempt from the limit, because a large gang could never start otherwise.
 func (fi *finder) evictsTooMany(before int) bool {
-	most := fi.snapshot.Limits.MaxEvictions
+	most := fi.snapshot.Scheduling.MaxEvictions
 	return most > 0 && before > 0 && fi.victims.Evicted > most
 }
 

@@ -153,7 +153,7 @@ func canLeaveAlone(g *gang.Info, p *snapshot.Pod) bool {
 func (d *decision) resumesAfterMove(g *gang.Info, p *snapshot.Pod) bool {
 	saves := g.CheckpointInterval > 0 || preempt.SavesWhenEvicted(g, p)
 	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted && len(g.Running) <= maxRestartedPods
-	return saves && resumes && d.snapshot.Limits.MovesCheckpointedWork
+	return saves && resumes && d.snapshot.Scheduling.MovesCheckpointedWork
 }
 
 func (rn *renewer) isConsolidated(g *gang.Info, r *renewal) bool {

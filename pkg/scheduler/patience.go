@@ -56,7 +56,7 @@ func (ru *rules) waitsByChoice(item *queue.Item) bool {
 func (ru *rules) mayMoveLater(item *queue.Item) bool {
 	g, p := item.Gang, item.Pods[0]
 	switch {
-	case ru.snapshot.Limits.KeepsOutdatedNodes || p.IsPinned || g.Ray.Program.Serve.IgnoresDrains:
+	case ru.snapshot.Scheduling.KeepsOutdatedNodes || p.IsPinned || g.Ray.Program.Serve.IgnoresDrains:
 		return false
 	case g.StaysUp && g.Kind == "RayCluster":
 		return slices.ContainsFunc(slices.Concat(item.Pods, g.Members), func(o *snapshot.Pod) bool { return o != p && o.Group == p.Group })

@@ -16,7 +16,7 @@ const maintenanceLead = time.Hour
 // candidates returns the renewals to try, in the order in which they get their turn.
 func (rn *renewer) candidates() (all []*renewal) {
 	rn.leaving, rn.offSpot = map[*snapshot.Pod]bool{}, map[[2]string]bool{}
-	if !rn.snapshot.Limits.KeepsOutdatedNodes {
+	if !rn.snapshot.Scheduling.KeepsOutdatedNodes {
 		all = slices.Concat(rn.oldNodes(), rn.unsafeNodes(), rn.expensiveNodes())
 	}
 	if len(all) > maxRenewalTrials { // Nodes whose trials always fail must not keep the others from being tried.

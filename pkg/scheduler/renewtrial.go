@@ -159,7 +159,7 @@ func (rn *renewer) placeOnExisting(item *queue.Item, r *renewal, accept func(*pl
 // maySucceed reports whether a part may move to a node, which may be a template.
 func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
 	isLeft := func(o *renewal) bool { return slices.Contains(o.emptied, n.Node) }
-	isToGo := isOutdated(n.Node) && !rn.snapshot.Limits.KeepsOutdatedNodes
+	isToGo := isOutdated(n.Node) && !rn.snapshot.Scheduling.KeepsOutdatedNodes
 	if n.Node == r.node || isToGo || slices.ContainsFunc(rn.active, isLeft) {
 		return false
 	}

@@ -15,7 +15,7 @@ import (
 // retireEmptyNodes divides the empty outdated nodes into those that go now and those that stay. It comes before the queues have their turn,
 // because a backlog would otherwise refill these nodes forever.
 func (rn *renewer) retireEmptyNodes() {
-	if rn.market == nil || rn.snapshot.Limits.KeepsOutdatedNodes || !slices.ContainsFunc(rn.nodes.Notable, rn.isEmptyAndOutdated) {
+	if rn.market == nil || rn.snapshot.Scheduling.KeepsOutdatedNodes || !slices.ContainsFunc(rn.nodes.Notable, rn.isEmptyAndOutdated) {
 		return
 	}
 	checkpoint, used := rn.journal.Checkpoint(), rn.usedNodes()

@@ -27,7 +27,7 @@ const (
 
 // isUrgent reports whether a gang is non-preemptible, and no setting says when it evicts.
 func (ru *rules) isUrgent(g *gang.Info) bool {
-	return g.NonPreemptible && !g.HasPreemptionDelay && !ru.snapshot.Limits.NonPreemptibleEvictsFirst
+	return g.NonPreemptible && !g.HasPreemptionDelay && !ru.snapshot.Scheduling.NonPreemptibleEvictsFirst
 }
 
 // cannotWait reports whether an urgent item evicts whatever it may, regardless of the price.

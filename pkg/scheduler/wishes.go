@@ -29,7 +29,7 @@ func isOutdated(n *snapshot.Node) bool { return !n.OutdatedSince.IsZero() }
 
 // watchOutdatedNodes adds the outdated nodes to those that pods may shun.
 func (nf *nodeFilter) watchOutdatedNodes() {
-	if nf.snapshot.Limits.KeepsOutdatedNodes || !slices.ContainsFunc(nf.nodes.Notable, isOutdated) {
+	if nf.snapshot.Scheduling.KeepsOutdatedNodes || !slices.ContainsFunc(nf.nodes.Notable, isOutdated) {
 		return
 	}
 	nf.avoidsOutdated = map[*snapshot.Pod]bool{}

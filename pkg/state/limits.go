@@ -14,17 +14,17 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	snap.SystemNamespace = config.LeaderElection.Namespace
 	snap.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
 	snap.ChargesOnlyRequests = !ptr.Deref(config.Pricing.ChargeWholeNodes, true)
-	limits := &snap.Limits
-	limits.KeepsOutdatedNodes = config.Scheduling.KeepOutdatedNodes
-	limits.UnreadyNodeTimeout = ptr.Deref(duration(config.Scheduling.UnreadyNodeTimeout), defaultUnreadyNodeTimeout)
+	scheduling := &snap.Scheduling
+	scheduling.KeepsOutdatedNodes = config.Scheduling.KeepOutdatedNodes
+	scheduling.UnreadyNodeTimeout = ptr.Deref(duration(config.Scheduling.UnreadyNodeTimeout), defaultUnreadyNodeTimeout)
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
-		limits.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
+		scheduling.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
 	}
-	limits.IgnoresEmptyNodes = config.Scheduling.UseEmptyNodesBeyondLimits
-	limits.NonPreemptibleEvictsFirst = config.Scheduling.NonPreemptibleEvictsFirst
-	limits.MovesCheckpointedWork = ptr.Deref(config.Scheduling.MoveCheckpointedWork, true)
+	scheduling.IgnoresEmptyNodes = config.Scheduling.UseEmptyNodesBeyondLimits
+	scheduling.NonPreemptibleEvictsFirst = config.Scheduling.NonPreemptibleEvictsFirst
+	scheduling.MovesCheckpointedWork = ptr.Deref(config.Scheduling.MoveCheckpointedWork, true)
 	if n := config.Scheduling.MaxEvictionsPerCycle; n != nil {
-		limits.MaxEvictions = int(*n)
+		scheduling.MaxEvictions = int(*n)
 	}
 	if f := config.Scheduling.TimeBasedFairShare; f != nil {
 		snap.KValue = ptr.Deref(f.KValue, v1alpha1.DefaultKValue)

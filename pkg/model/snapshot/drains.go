@@ -31,7 +31,7 @@ const DrainNotice = 24 * time.Hour
 // ProtectedUntil returns the earliest time at which a gang's pods lose their protection. It is zero if they keep it until the gang ends.
 func (s *Snapshot) ProtectedUntil(g *Gang, d *BlockedDrain) time.Time {
 	switch {
-	case s.Limits.KeepsOutdatedNodes:
+	case s.Scheduling.KeepsOutdatedNodes:
 	case g.IsAbandoned():
 		return d.Since
 	case g.NeverEnds() || g.End != nil:

@@ -48,7 +48,7 @@ func (s *Snapshot) KeepsNodesWarm(g *NodeGroup) bool {
 // IsBeingLeft reports whether pods have been moved off a node, and do not run elsewhere yet. They may have to come back if their
 // destination fails.
 func (s *Snapshot) IsBeingLeft(node string) bool {
-	return !s.Limits.KeepsOutdatedNodes && slices.ContainsFunc(s.Relocations, func(r *Relocation) bool {
+	return !s.Scheduling.KeepsOutdatedNodes && slices.ContainsFunc(s.Relocations, func(r *Relocation) bool {
 		return slices.ContainsFunc(r.Pods, func(p *Pod) bool { return p.Node == node })
 	})
 }
@@ -57,7 +57,7 @@ func (s *Snapshot) IsBeingLeft(node string) bool {
 func (s *Snapshot) AwaitsSuccessors(g *Gang) bool {
 	saves := g.CheckpointTime > 0 || g.CheckpointInterval > 0
 	resumes := g.End == nil && !g.IsNeverRestarted && !g.FailsIfStopped()
-	return !s.Limits.KeepsOutdatedNodes && (g.StaysUp || (saves && resumes && s.Limits.MovesCheckpointedWork))
+	return !s.Scheduling.KeepsOutdatedNodes && (g.StaysUp || (saves && resumes && s.Scheduling.MovesCheckpointedWork))
 }
 
 // RestAfterMove is how long a replica that capmgr has moved is not moved again to save money.

@@ -108,7 +108,8 @@ type Snapshot struct {
 	// that there is no limit. See plan.Plan.Truncated.
 	WorkBudget int64
 
-	Limits ClusterLimits
+	Scheduling Scheduling
+	Limits     ClusterLimits
 
 	// DefaultPurchaseLimits applies to queues that have no limits of their own and inherit none. If it is nil, nothing is bought for those
 	// queues.
@@ -129,14 +130,8 @@ type StartEstimate struct {
 	UnknownEnd string
 }
 
-// ClusterLimits apply to the whole cluster.
-type ClusterLimits struct {
-	MaxNodes      *int     // MaxNodes limits the running and upcoming nodes of the configured groups. It is nil if there is no limit.
-	MaxHourlyCost *Dollars // MaxHourlyCost limits what those nodes cost. It is nil if there is no limit.
-
-	// MaxMonthlyCost limits all that the ledger charges in a calendar month. It is nil if there is no limit.
-	MaxMonthlyCost *Dollars
-
+// Scheduling has the settings that switch or tune a part of the decision.
+type Scheduling struct {
 	// IgnoresEmptyNodes is true if the PurchaseLimits of queues restrict only purchases.
 	IgnoresEmptyNodes bool
 
@@ -156,6 +151,15 @@ type ClusterLimits struct {
 	// MaxEvictions is the most pods that one decision evicts, or 0 if there is no limit. The evictions for a single gang are never split up
 	// because of it.
 	MaxEvictions int
+}
+
+// ClusterLimits apply to the whole cluster.
+type ClusterLimits struct {
+	MaxNodes      *int     // MaxNodes limits the running and upcoming nodes of the configured groups. It is nil if there is no limit.
+	MaxHourlyCost *Dollars // MaxHourlyCost limits what those nodes cost. It is nil if there is no limit.
+
+	// MaxMonthlyCost limits all that the ledger charges in a calendar month. It is nil if there is no limit.
+	MaxMonthlyCost *Dollars
 
 	// MaxNewNodesPerHour limits the nodes bought within any PurchaseWindow, including nodes that are gone again. It is nil if there is no
 	// limit.

@@ -52,7 +52,7 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	case plan.NodeUnusable:
 		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeHung:
-		return message.Format("not ready for %s (scheduling.unreadyNodeTimeout)", s.Limits.UnreadyNodeTimeout)
+		return message.Format("not ready for %s (scheduling.unreadyNodeTimeout)", s.Scheduling.UnreadyNodeTimeout)
 	case plan.NodeReplaced:
 		if n.OutdatedSince.IsZero() {
 			return message.Plain("empty, and replaced by other nodes")

@@ -189,7 +189,7 @@ func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
 		return at
 	}
 	if n := c.current.Node(p.Node); n != nil && !n.NotReadySince.IsZero() {
-		at = at.Add(c.current.Limits.UnreadyNodeTimeout)
+		at = at.Add(c.current.Scheduling.UnreadyNodeTimeout)
 	}
 	return times.Latest(at, times.Earliest(p.TerminatesBy, at.Add(snapshot.PlaceTimeout)))
 }
