@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/util/backoff"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Backoff is a period during which no nodes are bought from a node group. The zero value means that there is no back-off.
@@ -57,7 +58,7 @@ func (b Backoff) Active() bool { return !b.Until.IsZero() }
 // That zone must get its turn once the quota is free again. The pause after the partial launch is extended to allow for this, because
 // otherwise the same partial launch would come first every time.
 func endOfPause(f snapshot.LaunchFailure, all []snapshot.LaunchFailure) time.Time {
-	end := latest(f.Last.Add(pauseAfter(f)), f.RememberedUntil)
+	end := times.Latest(f.Last.Add(pauseAfter(f)), f.RememberedUntil)
 	if f.Launched == 0 || f.Cause == snapshot.QuotaExceeded {
 		return end
 	}
@@ -131,9 +132,9 @@ func (o *Offer) offerDelivered(now time.Time) {
 		switch {
 		case !now.Before(endOfPause(f, o.Group.LaunchFailures)):
 		case f.Cause == snapshot.InsufficientCapacity:
-			most, from = min(most, f.Launched-f.Kept), latest(from, latest(f.Last.Add(returnTime), f.RememberedUntil))
+			most, from = min(most, f.Launched-f.Kept), times.Latest(from, times.Latest(f.Last.Add(returnTime), f.RememberedUntil))
 		case f.Cause == snapshot.QuotaExceeded:
-			most, from = min(most, f.Launched-f.Kept), latest(from, f.Last.Add(shutdownTime))
+			most, from = min(most, f.Launched-f.Kept), times.Latest(from, f.Last.Add(shutdownTime))
 		default:
 			return
 		}

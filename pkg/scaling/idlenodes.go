@@ -6,6 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // IdleNodesToTerminate returns the steps that terminate idle and broken instances. It also returns when the next termination is due, or
@@ -45,7 +46,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 				cause, due = plan.NodeHung, hungUntil
 			}
 			if s.Now.Before(due) || due.IsZero() {
-				next = earliest(next, due)
+				next = times.Earliest(next, due)
 				continue
 			}
 			steps = append(steps, plan.TerminateNode{
@@ -145,7 +146,7 @@ func removalOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance)
 		if i.Launched.IsZero() {
 			return 0, time.Time{}
 		}
-		return plan.NodeUnusable, latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
+		return plan.NodeUnusable, times.Latest(timeout, n.IdleSince.Add(min(g.ScaleDownAfterIdle, g.ProvisionTimeout)))
 	case !n.IdleSince.IsZero() && isReplaced(s, n):
 		return plan.NodeReplaced, s.Now
 	case n.IdleSince.IsZero(), i.Reserved && !n.Cordoned: // A reserved instance is kept, because its reservation is billed either way.

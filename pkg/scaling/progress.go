@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Progress describes the state of an open CapacityRequest.
@@ -40,7 +41,7 @@ func (p Progress) Complete() bool { return p.Usable == p.Requested }
 // With returns the combined progress of two open requests of the same gang. o may be nil.
 func (p Progress) With(o *Progress) *Progress {
 	if o != nil {
-		p.Since, p.ETA, p.Deadline = latest(p.Since, o.Since), latest(p.ETA, o.ETA), latest(p.Deadline, o.Deadline)
+		p.Since, p.ETA, p.Deadline = times.Latest(p.Since, o.Since), times.Latest(p.ETA, o.ETA), times.Latest(p.Deadline, o.Deadline)
 		p.Requested, p.Usable = p.Requested+o.Requested, p.Usable+o.Usable
 		p.Unusable, p.NotAccepted = cmp.Or(o.Unusable, p.Unusable), p.NotAccepted || o.NotAccepted
 	}
@@ -49,9 +50,9 @@ func (p Progress) With(o *Progress) *Progress {
 
 // AwaitedUntil returns the time until which the gang waits for the node in Unusable.
 func (p Progress) AwaitedUntil() time.Time {
-	until := earliest(p.Deadline, p.Unusable.AwaitedUntil)
+	until := times.Earliest(p.Deadline, p.Unusable.AwaitedUntil)
 	if p.Unusable.DriverError != "" {
-		return earliest(until, p.Unusable.DriverErrorSince.Add(DriverGrace))
+		return times.Earliest(until, p.Unusable.DriverErrorSince.Add(DriverGrace))
 	}
 	return until
 }
@@ -78,11 +79,11 @@ func ProgressOf(s *snapshot.Snapshot, b *snapshot.CapacityRequest) Progress {
 				p.DriverFailed = s.Node(i.Node)
 			default:
 				p.Unusable = cmp.Or(p.Unusable, s.Node(i.Node))
-				eta = latest(eta, i.Launched.Add(g.ExpectedBootTime))
+				eta = times.Latest(eta, i.Launched.Add(g.ExpectedBootTime))
 			}
 		}
-		p.ETA = latest(p.ETA, eta)
-		p.Deadline = latest(p.Deadline, b.BootingSince().Add(g.ProvisionTimeout))
+		p.ETA = times.Latest(p.ETA, eta)
+		p.Deadline = times.Latest(p.Deadline, b.BootingSince().Add(g.ProvisionTimeout))
 		if p.Usable-before < part.Count && p.TimedOut == "" && g.ObservationError == "" &&
 			s.Now.Sub(b.BootingSince()) > g.ProvisionTimeout {
 			p.TimedOut = g.Name
@@ -143,19 +144,4 @@ func bootTime(s *snapshot.Snapshot, i *snapshot.Instance) (took time.Duration, o
 		return 0, false
 	}
 	return n.UsableSince.Sub(i.Launched), true
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-// earliest returns the earlier of two times. The zero time means never.
-func earliest(a, b time.Time) time.Time {
-	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
-		return b
-	}
-	return a
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/util/backoff"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // This file buys the successors of nodes. Their requests belong to the old node, and count against the limits of the cluster but not
@@ -79,7 +80,7 @@ func (p *Purchase) AddSuccessors(pods []*snapshot.Pod, accept func(*placement.No
 func (p *Purchase) trustedFrom(o *Offer) time.Time {
 	from := o.Until
 	for _, f := range failuresOf(o, p.gang.PodSetHash) {
-		from = latest(from, f.at.Add(probePause))
+		from = times.Latest(from, f.at.Add(probePause))
 	}
 	return from
 }
@@ -133,7 +134,7 @@ func (p *Purchase) SavingOn(
 			continue
 		}
 		if from := p.trustedFrom(o); p.Snapshot.Now.Before(from) {
-			retry = earliest(retry, from)
+			retry = times.Earliest(retry, from)
 		} else {
 			saving = max(saving, present-price)
 		}

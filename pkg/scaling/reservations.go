@@ -6,6 +6,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Reserved instances are already paid for. They are used first, and they count as free when offers are compared and limits are checked.
@@ -57,5 +58,5 @@ func wastesGPUs(pod *snapshot.Pod, o Offer) bool {
 
 // outlasts reports whether the gang would lose work when new nodes of an offer are drained.
 func (p *Purchase) outlasts(o Offer) bool {
-	return !p.gang.CanUse(latest(p.Snapshot.Now, o.Begins).Add(o.BootTime), o.Template.DrainAt)
+	return !p.gang.CanUse(times.Latest(p.Snapshot.Now, o.Begins).Add(o.BootTime), o.Template.DrainAt)
 }

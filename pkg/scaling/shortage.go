@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Most shortages last for minutes, whereas a node that costs several times as much may be kept for days.
@@ -107,7 +108,7 @@ func (p *Purchase) endOfWait(s *Shortage) time.Time {
 		return refused.Add(longestShortage)
 	}
 	wait := time.Duration(hours * float64(time.Hour)).Round(time.Second)
-	return earliest(latest(refused, p.gang.WaitingSince()).Add(wait), refused.Add(longestShortage))
+	return times.Earliest(times.Latest(refused, p.gang.WaitingSince()).Add(wait), refused.Add(longestShortage))
 }
 
 // HasShortage reports whether any offer is sold out.

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // spareInterval is how often spare capacity shrinks when nothing else happens.
@@ -98,7 +99,7 @@ func (m *Market) KeepIdleNodes(b snapshot.Buffer, has int) (placed int, next tim
 		}
 		placed++
 		if _, until := m.idleExtension(m.Nodes.NodeOf(pod).Node); now.Before(until) {
-			next = earliest(next, until)
+			next = times.Earliest(next, until)
 		}
 	}
 	return placed, next

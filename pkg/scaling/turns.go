@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // A failure can take longer to show than a back-off lasts. The first node group is then available again when the second one fails, and a
@@ -61,7 +62,7 @@ func hasRecovered(g *snapshot.NodeGroup, failed time.Time) bool {
 // turnOf returns a number by which offers take turns, the lowest first. It is 0 for an offer that has not failed since the given time.
 // Among the others, the one whose last failure is the oldest comes first.
 func (m *Market) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
-	since = latest(since, m.Snapshot.Now.Add(-turnMemory))
+	since = times.Latest(since, m.Snapshot.Now.Add(-turnMemory))
 	for _, f := range failuresOf(o, podSet) {
 		if !f.keepsTurn && !f.at.Before(since) {
 			turn = max(turn, 1+int64(f.at.Sub(since)/time.Second))

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Unavailable says why no nodes can be bought for some pods. Several of its fields may be set, for different node groups.
@@ -50,7 +51,7 @@ func (u *Unavailable) Until() time.Time {
 	case u.Limit != nil:
 		return u.Limit.Until
 	case u.Offer != nil && u.Offer.Begins.IsZero():
-		return earliest(u.Offer.Until, u.Retry)
+		return times.Earliest(u.Offer.Until, u.Retry)
 	case u.Offer != nil:
 		return u.Offer.Until
 	case u.Rejected != nil:

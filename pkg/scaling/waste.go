@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // One rule covers all instances that were bought for some pods and could not serve them: their node group pauses for such pods, twice as
@@ -61,7 +62,7 @@ func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBacko
 func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 	b := p.failedBefore(g, p.gang.PodSetHash)
 	if b != nil && !b.AwaitsCanary && (len(p.gang.Running) > 0 || p.gang.StaysUp) {
-		if b.Until = earliest(b.Until, b.Last.Add(longestShortPause)); !p.Snapshot.Now.Before(b.Until) {
+		if b.Until = times.Earliest(b.Until, b.Last.Add(longestShortPause)); !p.Snapshot.Now.Before(b.Until) {
 			return nil
 		}
 	}
@@ -75,7 +76,7 @@ func (p *Purchase) pausePartialOffers() {
 	for k := range p.offers {
 		o := &p.offers[k]
 		if b := p.pauseOf(o.Group); b != nil && b.Partial != nil && (o.Unavailable == Available || o.Unavailable == BackingOff) {
-			paused[k], round = b, latest(round, b.Last)
+			paused[k], round = b, times.Latest(round, b.Last)
 		}
 	}
 	if len(paused) > 0 {

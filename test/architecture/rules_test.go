@@ -26,7 +26,7 @@ var stricterImports = []struct {
 	{"pkg/placement/...", []string{"pkg/model/...", "pkg/placement/..."}},
 	{"pkg/scaling/limits", []string{"pkg/model/...", "pkg/placement", "pkg/util/times"}},
 	{"pkg/scaling/workers", []string{"pkg/model/...", "pkg/placement", "pkg/util/times"}},
-	{"pkg/scaling", []string{"pkg/model/...", "pkg/placement", "pkg/scaling/limits", "pkg/scaling/workers", "pkg/util/backoff", "pkg/util/times"}},
+	{"pkg/scaling", []string{"pkg/model/...", "pkg/placement", "pkg/scaling/limits", "pkg/util/backoff", "pkg/util/times"}},
 	{"pkg/scheduler/...", []string{"pkg/model/...", "pkg/placement/...", "pkg/scaling/...", "pkg/scheduler/...", "pkg/util/times"}},
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli"}},
