@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        phase: [test, e2e, ui, ray, variants, generated, verify, race]
+        phase: [test, e2e, ui, ray, variants, generated, fortnights, verify, race]
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:

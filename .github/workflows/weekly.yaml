@@ -22,6 +22,7 @@ jobs:
           - run: sudo env "PATH=$PATH" make test-argocd
           - run: make test-autoscalers
           - run: make test-first-day
+          - run: make test-fortnights
           - run: make test-fuzz
           - run: make test-generated
           - run: make test-karpenter
