@@ -106,7 +106,7 @@ func (p *placer) attempt() (cost []int64, ok bool) {
 	if ok && p.search.Then != nil && !p.search.Then() {
 		ok, p.isContested = false, true
 	}
-	if ok && p.supplied > supplied {
+	if ok && p.supplied > supplied && !p.search.AnyCost {
 		for _, s := range slices.Backward(p.search.Suppliers) { // The last resort weighs most.
 			cost = append(cost, s.Cost()...)
 		}

@@ -32,6 +32,8 @@ type Search struct {
 
 	// AnyDomain ignores the constraints that keep the pods together.
 	AnyDomain bool
+	// AnyCost ends the search at the first placement, instead of looking for a cheaper one.
+	AnyCost bool
 
 	// pods has all pods that are being placed.
 	pods []*snapshot.Pod

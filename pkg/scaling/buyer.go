@@ -46,7 +46,7 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 // add runs a placement that the buyer supplies with nodes. If it succeeds, the pods become part of the purchase.
 func (b *buyer) add(place func(placement.Search) (bool, error)) (bool, error) {
 	p := b.Purchase
-	search := placement.Search{UpTo: placement.Purchased, Gang: p.gang, Suppliers: []placement.Supplier{b}, HasEqualZones: b.hasEqualZones}
+	search := placement.Search{UpTo: placement.Purchased, Gang: p.gang, Suppliers: []placement.Supplier{b}, HasEqualZones: b.hasEqualZones, AnyCost: p.AnyCost}
 	if p.OwnNodes {
 		search.Accept = func(n *placement.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
 	}

@@ -56,6 +56,13 @@ func (ch *chooser) take(item *queue.Item, within scope) facts.Result {
 		all := within
 		within = func(w way) bool { return (w.evicts || w.shrinks) && !w.exchanges && all(w) }
 		refusal = facts.Result{Reason: reasonOf(limit), Limit: limit}
+		if ch.filter.shunned != nil { // Choosing among the kinds of nodes is slow, and most such items have no way on any kind.
+			result := ch.cheapest(item, within, refusal)
+			if ch.journal.Rollback(checkpoint); !result.Holds {
+				return result
+			}
+			ch.promises.lift(item.Pods)
+		}
 	}
 	if savesMoney := ch.filter.chooseShunned(item); savesMoney {
 		all := within

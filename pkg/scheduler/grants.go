@@ -209,6 +209,7 @@ func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, 
 	possible := *o // Work on a copy, so that a trial purchase does not become the gang's real one.
 	if gr.market != nil {
 		possible.Purchase = gr.trialPurchase(o.Info)
+		possible.Purchase.AnyCost = true
 	}
 	gr.outcomes[o.Info] = &possible
 	defer func() { gr.outcomes[o.Info] = o }()

@@ -143,10 +143,10 @@ func (nf *nodeFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 	slices.Sort(levels)
 	for _, level := range slices.Compact(levels) {
 		nf.shunFrom(level, item, roles)
-		if nf.tryShunning(item).fits {
+		if nf.fitsShunning(item) {
 			return
 		}
-		if own, theirs := nf.divide(item); len(theirs) > 0 && nf.rules.mayAskAutoscaler(item) && nf.tryShunning(own).fits {
+		if own, theirs := nf.divide(item); len(theirs) > 0 && nf.rules.mayAskAutoscaler(item) && nf.fitsShunning(own) {
 			for _, p := range theirs { // The autoscaler adds no node for a pod that fits one, whatever its kind.
 				nf.shunned[p] = noKind
 			}
@@ -219,6 +219,8 @@ func spotHorizon(g *gang.Info) time.Duration {
 // shunningTrial is the result of placing an item without the nodes that its pods shun.
 type shunningTrial struct {
 	fits, usesSpot, usesEmptyOnDemand, usesOutdated bool
+	// isUnsound is true if nodes could be bought, but are no reason to pass over others.
+	isUnsound bool
 	// hourly is the price of the nodes that would run only for the item, and boot is the time until they are usable.
 	hourly float64
 	boot   time.Duration
@@ -226,7 +228,17 @@ type shunningTrial struct {
 
 // tryShunning places an item on existing, booting and new nodes, and changes nothing. An item that already has capacity on its way does not
 // buy more. An error counts as a failure, and is reported by the real attempt.
-func (nf *nodeFilter) tryShunning(item *queue.Item) (t shunningTrial) {
+func (nf *nodeFilter) tryShunning(item *queue.Item) shunningTrial {
+	return nf.placeShunning(item, false)
+}
+
+// fitsShunning is like tryShunning, but looks for the best nodes only if the first ones that fit do not settle the question.
+func (nf *nodeFilter) fitsShunning(item *queue.Item) bool {
+	t := nf.placeShunning(item, true)
+	return t.fits || t.isUnsound && nf.tryShunning(item).fits
+}
+
+func (nf *nodeFilter) placeShunning(item *queue.Item, anyCost bool) (t shunningTrial) {
 	defer nf.journal.Rollback(nf.journal.Checkpoint())
 	g, changes := item.Gang, len(nf.nodes.Changes)
 	isProvidedFor := nf.promises.hasPromise(item) || (nf.buyers[g.ID] && item.Unit == nil)
@@ -237,9 +249,11 @@ func (nf *nodeFilter) tryShunning(item *queue.Item) (t shunningTrial) {
 		t.fits = nf.trialPurchase(g).CanBuyOnDemand(item.Pods[0])
 	default:
 		purchase := nf.trialPurchase(g)
+		purchase.AnyCost = anyCost
 		why, err := purchase.Add(item.Pods)
 		_, ready := purchase.Orders()
-		t.fits = why == nil && err == nil && purchase.IsSound()
+		t.isUnsound = !purchase.IsSound()
+		t.fits = why == nil && err == nil && !t.isUnsound
 		t.hourly, t.boot = inDollars(purchase.HourlyPrice()), max(0, ready.Sub(nf.now))
 	}
 	placed := nf.nodes.PlacedSince(changes, g.ID)
