@@ -2,6 +2,8 @@ package argocd
 
 import (
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -43,6 +45,7 @@ func TestArgoCD(t *testing.T) {
 	t.Run("recreated webhook", e.testRecreatedWebhook)
 	t.Run("outage", e.testOutage)
 	t.Run("undone suspension", e.testUndoneSuspension)
+	t.Run("uninstall", e.testUninstall)
 }
 
 // awaitChart waits until the last commit is rolled out, and the Jobs have finished.
@@ -153,4 +156,25 @@ func (e *env) leaveNamedScheduler(t *testing.T) {
 	e.Run(t, "kubectl -n research delete pods --field-selector spec.nodeName= -l "+pods)
 	e.AwaitPods(t, pods, 2, 0)
 	e.Run(t, "kubectl -n research delete raycluster named --cascade=foreground")
+}
+
+// testUninstall takes the documented steps, including those that capmgr release prints for the Application. No running worker may stop.
+func (e *env) testUninstall(t *testing.T) {
+	const workers = "kubectl get pods -A -l ray.io/node-type=worker --field-selector status.phase=Running -o name"
+	before := strings.Fields(e.Run(t, workers))
+	e.Run(t, `kubectl -n argocd patch application capmgr --type merge -p '{"spec": {"syncPolicy": {"automated": null}}}'`)
+	e.Run(t, "capmgr release --dry-run")
+	e.Run(t, inChart+"scale deployment capmgr --replicas=0")
+	e.AwaitPods(t, managers, 0, 0)
+	steps := e.Await(t, "capmgr release --reschedule-pods", "To finish uninstalling")
+	e.Expect(t, "kubectl get validatingadmissionpolicybinding capmgr-gpu-pods --ignore-not-found", "")
+
+	e.Run(t, strings.Join(regexp.MustCompile(`kubectl -n argocd .*`).FindAllString(steps, -1), "\n"))
+	e.Await(t, "kubectl get validatingadmissionpolicies,mutatingwebhookconfigurations -o name | grep -c capmgr", "^0$")
+	after := strings.Fields(e.Run(t, workers))
+	for _, pod := range before {
+		if !slices.Contains(after, pod) {
+			t.Errorf("%s has stopped", pod)
+		}
+	}
 }
