@@ -30,7 +30,7 @@ func (c Caveats) notes(estimated snapshot.Dollars, total Amounts) []string {
 		s.addIf(u.NoPrice > 0, "The cost leaves out %s on nodes without a price.", gpuHours(u.NoPrice))
 		s.addIf(u.AssumedPrice > 0, "The price of %s is assumed, and may differ from your bill.", gpuHours(u.AssumedPrice))
 		s.addIf(u.Unmeasured > 0, "The use of %s was not measured, so they count as used.", gpuHours(u.Unmeasured))
-		s.addIf(u.Unclassified > 0, "For %s, an earlier release did not record whether price and use were known.", gpuHours(u.Unclassified))
+		s.addIf(u.Unclassified > 0, "For %s, the ledger does not say whether price and use were known.", gpuHours(u.Unclassified))
 	}
 	s.addIf(!c.ExpiredBefore.IsZero(), "The data before %s has expired.", c.ExpiredBefore.Format(time.DateOnly))
 	s.addIf(!c.WorkloadsExpiredBefore.IsZero(), "The names of workloads before %s have expired.", c.WorkloadsExpiredBefore.Format(time.DateOnly))
