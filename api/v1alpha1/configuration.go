@@ -153,8 +153,8 @@ type Scheduling struct {
 	// even if a node could be added for them. Default: false.
 	NonPreemptibleEvictsFirst bool `json:"nonPreemptibleEvictsFirst,omitempty"`
 
-	// TreatServicesAsJobs turns off the rules for services. Their lost pods are then replaced only all together, their
-	// last replicas are preempted like any other work, and their topology spread counts only zones that have nodes.
+	// TreatServicesAsJobs turns off the rules for services. A service that has lost several pods then waits until all of them fit. Its
+	// last replica is preempted like a job, and its replicas are spread only over zones that already have nodes.
 	// Default: false.
 	TreatServicesAsJobs bool `json:"treatServicesAsJobs,omitempty"`
 
@@ -209,8 +209,8 @@ type ClusterLimits struct {
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
 	// MaxSparePercent is the maximum percentage of the hourly cost that may be spent on spare GPUs at any time. Unless
 	// the cluster has a CapacityBuffer, capmgr keeps a few GPUs free while new workloads keep arriving. Set it to 0 to
-	// keep no spare GPUs. Default: capmgr buys at most one spare GPU for every 10 GPUs beyond the first 20, within 20
-	// percent of the cost, and also keeps some idle nodes for up to 5 more minutes.
+	// keep no spare GPUs. Default: 20 percent, but a cluster with 20 GPUs buys no spare GPU, one with 30 at most one, one with 40 at most
+	// two, and so on. Some idle nodes also stay for up to 5 more minutes.
 	MaxSparePercent *int32 `json:"maxSparePercent,omitempty"`
 }
 
@@ -229,9 +229,9 @@ type Pricing struct {
 	// and no cost for other nodes.
 	Nodes []NodePrice `json:"nodes,omitempty"`
 
-	// ChargeWholeNodes charges the free GPUs of a node to the queues that keep it running, and divides the wait for its
-	// termination among all that have used it. If it is false, pods pay only for the GPUs that they request, and the
-	// last user pays for the wait. Default: true.
+	// ChargeWholeNodes charges the free GPUs of a node to the queues that keep it running, and its empty minutes before termination to all
+	// queues that have used it. If it is false, pods pay only for the GPUs that they request, and the last queue on the node pays for the
+	// empty minutes. Default: true.
 	ChargeWholeNodes *bool `json:"chargeWholeNodes,omitempty"`
 }
 

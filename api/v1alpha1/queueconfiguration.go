@@ -26,8 +26,8 @@ type QueueConfiguration struct {
 	Scaling *Scaling `json:"scaling,omitempty"`
 
 	// Admission is SuspendUntilAdmitted or Immediate. With SuspendUntilAdmitted, RayJobs in the queue and its
-	// descendants stay suspended, without pods, until capmgr admits them. The annotation capmgr.io/admission on a
-	// RayJob takes precedence. Default: inherited, or Immediate.
+	// descendants stay suspended, without pods, until there is capacity. The annotation capmgr.io/admission on a
+	// RayJob takes precedence. Default: inherited, or SuspendUntilAdmitted for a RayJob with a deadline and Immediate for any other.
 	Admission string `json:"admission,omitempty"`
 
 	// Deprecated: Use Admission.
@@ -40,9 +40,9 @@ type QueueConfiguration struct {
 	DisruptionBudgetTimeout *metav1.Duration `json:"disruptionBudgetTimeout,omitempty"`
 
 	// ReclaimWaitFactor protects the queue's workloads from gangs that are within their fair share but above their
-	// quota. The more work an eviction would lose, the longer such a gang waits. It evicts workloads only after its
-	// wait has cost this factor times the GPU time that they would lose by restarting. With 0, it evicts them
-	// immediately, as in KAI Scheduler. Default: inherited.
+	// quota. The more work an eviction would lose, the longer such a gang waits. With 10, it waits five hours before it evicts a workload
+	// of its own size that would lose 30 minutes of work. With 0, it evicts immediately, as in KAI Scheduler.
+	// Default: inherited.
 	ReclaimWaitFactor *int32 `json:"reclaimWaitFactor,omitempty"`
 
 	// ReclaimTimeout is the longest time that a gang waits because of this queue's reclaimWaitFactor. Default:
@@ -64,14 +64,14 @@ type QueueConfiguration struct {
 }
 
 // Scaling sets the scaling limits of a queue and its descendants. These limits restrict which nodes are launched for
-// the queue, and on which billed nodes its workloads start.
+// the queue, and on which purchased nodes its workloads start.
 type Scaling struct {
 	// MinGPUs is the number of GPUs that capmgr keeps available for the queue, whether they are in use or idle. Other
 	// queues may use them while they are idle, within their own limits. This field is not inherited, and is not allowed
 	// in defaults.scaling. Default: 0.
 	MinGPUs int32 `json:"minGPUs,omitempty"`
 
-	// MaxGPUs is the maximum number of GPUs that the queue pays for on managed nodes, including nodes that are being
+	// MaxGPUs is the maximum number of GPUs that the queue pays for on purchased nodes, including nodes that are being
 	// provisioned for it. With 0, no nodes are launched for the queue. Default: no limit.
 	MaxGPUs *int32 `json:"maxGPUs,omitempty"`
 
@@ -112,7 +112,7 @@ type Scaling struct {
 
 	// PreemptionDelay is how long a preemptible workload waits for new nodes before it evicts other workloads. The
 	// delay starts over when nodes are launched for the workload. With 0s, the workload tries eviction first. Default:
-	// inherited, or as long as nodes can be bought.
+	// inherited, or capmgr compares the cost of the wait with the work that an eviction would destroy.
 	PreemptionDelay *metav1.Duration `json:"preemptionDelay,omitempty"`
 
 	// Deprecated: Use PreemptionDelay.
