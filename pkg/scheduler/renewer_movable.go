@@ -84,9 +84,9 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 			v = r.consolidated[k]
 		}
 	case r.isEnding && (!r.node.AwaitsSuccessor || !rn.snapshot.AwaitsSuccessors(g.Gang)):
-	case r.isEnding && (g.IsSinglePod() || (g.RunsRayJob() && !canLeaveAlone(g, p))):
+	case r.isEnding && (g.IsSinglePod() || (g.RunsRayJob() && !survivesLossOf(g, p))):
 		v = preempt.WholeOf(g)
-	case r.isEnding, canLeaveAlone(g, p):
+	case r.isEnding, survivesLossOf(g, p):
 		v = preempt.PartWith(g, p)
 	case rn.resumesAfterMove(g, p), rn.isConsolidated(g, r):
 		v = preempt.WholeOf(g)
@@ -127,9 +127,9 @@ func isDispensable(g *gang.Info, p *snapshot.Pod) bool {
 	return isRayWorker(g, p) && !p.IsFragile() && !runsOtherWork
 }
 
-// canLeaveAlone reports whether a Ray program goes on without a worker. Nobody waits for this move, so it takes more evidence than a
+// survivesLossOf reports whether a Ray program goes on without a worker. Nobody waits for this move, so it takes more evidence than a
 // preemption does: the manifest never decides for a RayJob, or for a cluster whose head fails to answer.
-func canLeaveAlone(g *gang.Info, p *snapshot.Pod) bool {
+func survivesLossOf(g *gang.Info, p *snapshot.Pod) bool {
 	if !isDispensable(g, p) || g.Ray.NeedsAllPodsToStart {
 		return false
 	}

@@ -40,7 +40,7 @@ type ServeStatus struct {
 	ShutdownTime time.Duration
 }
 
-// RayWork says what the loss of a Ray worker means. With the zero value, the worker can leave alone.
+// RayWork says what the loss of a Ray worker means. With the zero value, the program survives that loss.
 type RayWork struct {
 	// IsFragile is true if the worker, or another one of its unit, runs something that neither Ray nor its libraries restart.
 	IsFragile bool

@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A Ray worker leaves alone only if its program can go on without it.
+// A single Ray worker is evicted only if its program can go on without it.
 
 // unit returns the name of the workers that a replica depends on, or "" if there are none.
 func (v *Victim) unit() (name string) {

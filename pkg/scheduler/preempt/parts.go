@@ -39,7 +39,7 @@ func (c Cluster) MayMove(v *Victim) bool {
 // IsBlocked reports whether PodDisruptionBudgets forbid the eviction of a victim.
 func (c Cluster) IsBlocked(v *Victim) bool { return c.Victims.blocked(v.Pods) }
 
-// TimeLostByMove returns the time that a victim has to make up for if its next place is ready. A worker that can leave alone repeats only
+// TimeLostByMove returns the time that a victim has to make up for if its next place is ready. A dispensable Ray worker repeats only
 // its current task, however old it is.
 func (c Cluster) TimeLostByMove(v *Victim) time.Duration {
 	if !v.stopsProgram() {

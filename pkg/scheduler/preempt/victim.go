@@ -55,7 +55,7 @@ func partsOf(g *gang.Info) (victims []*Victim) {
 			replicas = append(replicas, newVictim(g, pods, false))
 		}
 		// The minimum is kept by task priority, then by the lowest index, because worker 0 often coordinates the others.
-		// Among pods without an index, those that cannot leave alone are kept, then those that work, then those that may be repeating
+		// Among pods without an index, those that their program depends on are kept, then those that work, then those that may be repeating
 		// lost tasks, and then the oldest.
 		slices.SortStableFunc(replicas, func(a, b *Victim) int {
 			return cmp.Or(cmp.Compare(b.Pods[0].TaskPriority, a.Pods[0].TaskPriority),

@@ -23,7 +23,7 @@ type equalWorkers struct {
 func shortUID(p *snapshot.Pod) string { return p.UID[max(0, len(p.UID)-8):] }
 
 // keepLastAnswer saves the answer of a head, or restores it if only an earlier leader has heard it. It returns the workers whose work it has
-// restored. Nothing is saved for an ordinary cluster, whose head answers and whose workers can all leave alone.
+// restored. Nothing is saved for an ordinary cluster, whose head answers and whose program survives the loss of any worker.
 func (r *Gang) keepLastAnswer(g *snapshot.Gang) map[*snapshot.Pod]bool {
 	isTied := func(p *snapshot.Pod) bool { return p.IsFragile() || p.RayWork.Unit != "" }
 	isOrdinary := g.RayAnswers() && (!g.Ray.Program.IsReported || !slices.ContainsFunc(g.Members, isTied))
