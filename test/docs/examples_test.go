@@ -18,6 +18,9 @@ func TestConfigurationExamples(t *testing.T) {
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {
 			text := b.Text
+			if strings.HasPrefix(text, " ") || b.Section == "JupyterHub" { // The scenarios apply parts of manifests, and JupyterHub's values.
+				continue
+			}
 			if _, overrides, isValues := strings.Cut(text, "configOverrides:\n  "); isValues { // The block has values for the chart.
 				text = strings.ReplaceAll(overrides, "\n  ", "\n")
 			}
