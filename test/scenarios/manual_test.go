@@ -1,0 +1,140 @@
+package scenarios
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"regexp"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+	"sigs.k8s.io/yaml"
+)
+
+// manualStory returns a story in the cluster that the manual's examples assume, with some settings for the queue nlp.
+func manualStory(queue, files string) *txtar.Archive {
+	return txtar.Parse(fmt.Appendf(nil, `
+-- config.yaml --
+apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaults: {scaling: {}}
+nodeGroups: [{name: g5, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: 16, hourlyPrice: 1}]
+-- cluster.yaml --
+cloud: {g5: {type: g5.xlarge, taints: ['nvidia.com/gpu:NoSchedule']}}
+nodes: [{name: cpu-1, type: m5.4xlarge}]
+queues: [{name: nlp, %s}]
+%s`, queue, files))
+}
+
+// TestManualDay plays docs/start/concepts.md#one-job-one-day.
+func TestManualDay(t *testing.T) {
+	runScenario(t, manualStory("quota: 4, gpus: 4", `
+-- train --
+rayJobs: [{name: train, backoffLimit: 1, queue: nlp, workers: [{name: gpu, replicas: 4, min: 4, max: 4, cpu: 2, gpus: 1}]}]
+-- evaluation --
+pods: [{name: evaluation, queue: nlp, cpu: 2, gpus: 1}]
+-- demo --
+pods: [{name: demo, queue: nlp, priority: inference, cpu: 2, gpus: 1}]
+-- events --
+submit-jobs
+create train
+pass 1h
+expect-on train g5 4
+create evaluation
+pass 1h
+node-gone g5-01
+pass 2h
+expect-on train g5 4
+expect-bound evaluation 0
+create demo
+pass 15m
+expect-on train g5 0
+expect-on demo g5 1
+expect-on evaluation g5 1
+expect-nodes 3
+pass 45m
+finish pod/demo
+finish pod/evaluation
+pass 3h
+expect-on train g5 4
+expect-purchases g5 7
+complete rayjob/train
+pass 15m
+expect-nodes 1
+expect-total-cost 31.5
+`))
+}
+
+// TestManualHourlyBudget plays docs/admin/teams.md#what-an-hourly-limit-guarantees, including the node that hangs.
+func TestManualHourlyBudget(t *testing.T) {
+	runScenario(t, manualStory("quota: 8, scaling: '{maxHourlyCost: 5}'", `
+-- train --
+rayJobs: [{name: train, backoffLimit: 1, queue: nlp, workers: [{name: gpu, replicas: 4, min: 4, max: 4, cpu: 2, gpus: 1}]}]
+-- job --
+rayJobs: [{name: job, queue: nlp, workers: [{name: gpu, replicas: 2, min: 2, max: 2, cpu: 2, gpus: 1}]}]
+-- notebook --
+pods: [{name: notebook, queue: nlp, cpu: 2, gpus: 1}]
+-- events --
+submit-jobs
+create train
+pass 10m
+create job
+pass 10m
+create notebook
+pass 40m
+expect-on notebook g5 1
+lose g5-01
+pass 2h
+expect-on train g5 4
+expect-on job g5 0
+complete rayjob/train
+pass 15m
+expect-on job g5 2
+expect-purchases g5 6
+expect-nodes 4
+`))
+}
+
+// TestManualJupyterHub starts three notebooks with the profile of docs/use/other-workloads.md#jupyterhub.
+func TestManualJupyterHub(t *testing.T) {
+	page, err := os.ReadFile("../../docs/use/other-workloads.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := regexp.MustCompile(`kubespawner_override:\n((?: {6}.*\n)+)`).FindSubmatch(page)
+	if block == nil {
+		t.Fatal("the page has no profile for JupyterHub")
+	}
+	var profile map[string]json.RawMessage
+	if err := yaml.Unmarshal(block[1], &profile); err != nil {
+		t.Fatal(err)
+	}
+	// KubeSpawner copies these settings into a pod without an owner, and the API server derives the requests from the limits.
+	notebook := func(user string) string {
+		return fmt.Sprintf(`
+-- %[1]s --
+apiVersion: v1
+kind: Pod
+metadata: {name: jupyter-%[1]s, labels: %[2]s}
+spec:
+  schedulerName: %[3]s
+  tolerations: %[4]s
+  containers: [{name: notebook, resources: {requests: %[5]s, limits: %[5]s}}]`,
+			user, profile["extra_labels"], profile["scheduler_name"], profile["tolerations"], profile["extra_resource_limits"])
+	}
+	runScenario(t, manualStory("quota: 2", notebook("ana")+notebook("ben")+notebook("eva")+`
+-- events --
+create ana
+create ben
+pass 10m
+create eva
+pass 10m
+expect-on jupyter g5 2
+expect pod/jupyter-eva NonPreemptibleOverQuota
+delete pod/jupyter-ana
+delete pod/jupyter-ben
+pass 15m
+expect-on jupyter-eva g5 1
+expect-nodes 2
+`))
+}
