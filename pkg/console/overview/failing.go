@@ -13,7 +13,7 @@ import (
 
 // addVerdict reports a workload that is not fine. The replicas of a Deployment are one problem.
 func (f *finder) addVerdict(w waiter, v health.Verdict) {
-	id := "workload/" + string(w.Workload().GangID())
+	id := "failing/" + string(w.Workload().GangID())
 	if f.causes[id] != nil {
 		return
 	}
