@@ -28,6 +28,7 @@ const threeWorkers = "workers: [{name: gpu, replicas: 3, min: 3, max: 3, cpu: 2,
 var threeGPUs = map[string]string{
 	"RayJob":      "rayJobs: [{name: work, backoffLimit: 1, queue: team, " + threeWorkers + "}]",
 	"RayService":  "rayServices: [{name: work, queue: team, priority: inference, " + threeWorkers + "}]",
+	"RayCluster":  "rayClusters: [{name: work, queue: team, priority: inference, " + threeWorkers + "}]",
 	"Deployment":  "deployments: [{name: work, queue: team, priority: train, replicas: 3, cpu: 2, gpus: 1}]",
 	"StatefulSet": "statefulSets: [{name: work, queue: team, priority: train, replicas: 3, cpu: 2, gpus: 1}]",
 	"JobSet": `apiVersion: jobset.x-k8s.io/v1alpha2
@@ -123,7 +124,7 @@ func TestOnlySomeRetriesKeepTheirPlace(t *testing.T) {
 
 func TestServicesOutlastSlips(t *testing.T) {
 	for _, slip := range []string{"deleted", "one-gpu", "no-quota", "only-gpus", "parent", "namespaces", "scaling"} {
-		for _, kind := range []string{"RayService", "Deployment"} {
+		for _, kind := range []string{"RayService", "RayCluster", "Deployment"} {
 			for _, cause := range []string{"node-gone g5-01", "delete POD"} {
 				t.Run(slip+"/"+kind+"/"+cause, func(t *testing.T) {
 					playLoss(t, tightLimits["Queue"], kind, "slip queue/team "+slip, "pass 5m", cause, "pass 10m; expect-on work g5 3; expect-bound rival 0")

@@ -133,9 +133,3 @@ type KeptPlace struct {
 func (g *Gang) AwaitsRestart() bool {
 	return g.Ray.SuspendedFor == SuspendedByPreemption && g.PreemptedFor == ""
 }
-
-// IsReplica reports whether the gang belongs to a service, which never ends by itself.
-func (g *Gang) IsReplica() bool {
-	kind := g.RootOwner.Kind
-	return kind == "Deployment" || kind == "StatefulSet" || kind == "LeaderWorkerSet" || kind == "RayService"
-}

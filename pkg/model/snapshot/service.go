@@ -20,3 +20,12 @@ func (g *Gang) IsDeclaredService() bool {
 
 // NeverEnds reports whether the gang runs until somebody deletes it. That is true of most services, but also of notebooks.
 func (g *Gang) NeverEnds() bool { return g.IsReplica() || g.Kind == "RayCluster" }
+
+// IsReplica reports whether the gang has an owner that keeps a number of such gangs running.
+func (g *Gang) IsReplica() bool {
+	kind := g.RootOwner.Kind
+	return kind == "Deployment" || kind == "StatefulSet" || kind == "LeaderWorkerSet" || kind == "RayService"
+}
+
+// OutlastsSlips reports whether the gang gets its lost pods back after a mistake in its Queue.
+func (g *Gang) OutlastsSlips() bool { return g.IsReplica() || g.StaysUp }
