@@ -50,6 +50,9 @@ func (hs *holds) stillOpen(p *keptPlace, loss snapshot.Loss) snapshot.Loss {
 			served = append(served, g.Lacking()...) // The autoscaler's nodes, for example, are not in the model.
 			continue
 		}
+		if isCharged := g.HasMinimum || (o != nil && (o.Result.Holds || !o.Moving.IsZero())); !isCharged {
+			continue // A promise keeps nodes for the pods, but no room in their queue.
+		}
 		for _, c := range hs.nodes.PlacedSince(0, g.ID) {
 			served = append(served, c.Pod)
 		}

@@ -35,7 +35,7 @@ const (
 // exemptions says from what each standing is free.
 var exemptions = [NumStandings]Restriction{
 	Needed:       SpentBudget | DeclaredCost | NoSettings | SecondCheck | TurnHolds,
-	Moved:        SpentBudget | DeclaredCost | NoSettings | TurnHolds | PlaceHolds | Avoidance,
+	Moved:        SpentBudget | DeclaredCost | NoSettings | TurnHolds | Avoidance,
 	Successor:    TurnHolds | PlaceHolds,
 	LostWithNode: SpentBudget | DeclaredCost,
 	Vacated:      DeclaredCost | SecondCheck | TurnHolds | PlaceHolds | Avoidance,
