@@ -70,7 +70,7 @@ For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&o.trace, "trace", "", "CSV file with the jobs")
+	f.StringVar(&o.trace, "trace", "", "CSV file with the jobs, or the output of Slurm's sacct -P")
 	f.StringVar(&o.config, "config", "/etc/capmgr/config.yaml",
 		"configuration file (default with --snapshot: the configuration in the snapshot)")
 	f.StringVar(&o.snapshot,
@@ -129,14 +129,14 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	if o.page != "" {
-		if err := o.writePage(c); err != nil {
+		if err := o.writePage(c.ForDisplay()); err != nil {
 			return err
 		}
 	}
 	if o.output == "json" {
 		return cli.PrintJSON(out, c)
 	}
-	printComparison(out, c)
+	printComparison(out, c.ForDisplay())
 	return nil
 }
 
@@ -306,7 +306,7 @@ func (o simulateOptions) writePage(c *replay.Comparison) error {
 	return nil
 }
 
-// printBound prints the size of the trace and the lower bound of its cost.
+// printBound prints the size of the trace, the lower bound of its cost, and the conditions of the comparison.
 func printBound(out io.Writer, c *replay.Comparison) {
 	need, cost := overview.Thousands(c.Jobs)+" jobs need", "they cost"
 	if c.Jobs == 1 {
@@ -316,6 +316,9 @@ func printBound(out io.Writer, c *replay.Comparison) {
 		need, overview.Count(c.GPUHours, "GPU-hour"), cost, overview.Thousands(c.LowerBound))
 	if sentence := report.Surcharge(c); sentence != "" {
 		fmt.Fprintln(out, sentence)
+	}
+	if conditions := c.Conditions(); len(conditions) > 0 {
+		fmt.Fprintf(out, "\n%s\n", strings.Join(conditions, "\n"))
 	}
 	fmt.Fprintln(out)
 }
@@ -335,7 +338,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 	}
 	header, columns := table.Row{""}, []table.ColumnConfig{}
 	for k, s := range c.Systems {
-		header = append(header, strings.ReplaceAll(s.Name, " + ", " +\n"))
+		header = append(header, strings.NewReplacer(" + ", " +\n", "without ", "without\n").Replace(s.Name))
 		columns = append(columns, table.ColumnConfig{
 			Number:      k + 2,
 			Align:       text.AlignRight,

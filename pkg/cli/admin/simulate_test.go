@@ -71,3 +71,39 @@ nodeGroups:
 - {name: gpu, provider: karpenter, karpenter: {nodePool: gpu}}
 defaults: {scaling: {nodeGroups: [gpu]}}
 `
+
+func tempFile(t *testing.T, text string) string {
+	path := filepath.Join(t.TempDir(), "file.yaml")
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func TestSimulateStatesItsConditions(t *testing.T) {
+	const (
+		base = "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\nlimits: {maxHourlyCost: 600}\nnodeGroups:\n" +
+			"- {name: small, provider: karpenter, karpenter: {nodePool: gpu}, instanceType: g5.xlarge, maxNodes: 50}\n"
+		large = "- {name: large, provider: karpenter, karpenter: {nodePool: gpu}, instanceType: g5.12xlarge, maxNodes: 50}\n"
+		spot  = "- {name: spot, provider: karpenter, karpenter: {nodePool: gpu, capacityType: spot}, instanceType: g5.xlarge, hourlyPrice: 0.4, maxNodes: 9}\n"
+	)
+	queues := " --queues " + tempFile(t, prints(t, "create queue research --gpus 4 --gpu-limit 100 --max-hourly-cost 5 --dry-run"))
+	for _, test := range []struct{ config, flags, want string }{
+		{"defaults: {scaling: {maxGPUs: 400}}", "", ""},
+		{"defaults: {scaling: {maxGPUs: 4}}", "", "changed its result: defaults.scaling.maxGPUs."},
+		{large + "defaults: {scaling: {nodeGroups: [large]}}", "", "changed its result: defaults.scaling.nodeGroups."},
+		{"defaults: {scaling: {}}", queues, "changed its result: the annotation capmgr.io/scaling of queue research."},
+		{spot + "defaults: {scaling: {}}", "", "never interrupts: spot."},
+		{spot + "defaults: {scaling: {}}", " --spot spot=1d", ""},
+	} {
+		page := tempFile(t, "")
+		out := prints(t, "simulate --trace ../../../docs/simulate/teams.csv --page "+page+" --config "+tempFile(t, base+test.config)+test.flags,
+			"Dollars", test.want)
+		if strings.Contains(out, "capmgr without") != strings.Contains(test.want, "changed") || test.want == "" && strings.Contains(out, "other systems") {
+			t.Errorf("with %s%s, got:\n%s", test.config, test.flags, out)
+		}
+		if text, err := os.ReadFile(page); err != nil || !strings.Contains(string(text), test.want) {
+			t.Errorf("the page lacks %q: %v", test.want, err)
+		}
+	}
+}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	g "maragu.dev/gomponents"
@@ -53,7 +54,8 @@ func (v view) document() g.Node {
 			overview.Count(v.GPUHours, "GPU-hour"), dollars(v.LowerBound), Surcharge(v.Comparison))),
 		h.P(h.Class("quiet"), g.Textf("The simulation ran the %s of %s on the node groups in %s. %s",
 			overview.Count(v.Jobs, "job"), v.Trace, v.Config, v.Setting)),
-		h.H2(g.Text("Cost and waits")), v.table(),
+		h.H2(g.Text("Cost and waits")),
+		g.If(len(v.Conditions()) > 0, h.P(h.Strong(g.Text(strings.Join(v.Conditions(), " "))))), v.table(),
 		h.H2(g.Text("What became of the GPU time")), v.bars(),
 		h.H2(g.Text("GPUs over time")), v.timelines(),
 		h.H2(g.Text("Announced start times")), v.announcements()))

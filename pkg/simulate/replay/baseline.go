@@ -92,7 +92,9 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 		action, event := a.next(), b.events.Next()
 		next := timeline.Earliest(action, event)
 		if b.isOver(next) || b.isCanceled != nil && b.isCanceled() {
-			return b.result(name)
+			result := b.result(name)
+			result.UninterruptedSpot = b.uninterruptedSpot()
+			return result
 		}
 		b.now = next
 		if next.Equal(event) {
@@ -106,6 +108,15 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 		}
 		b.advance(b.now, b.level())
 	}
+}
+
+func (b *baseline) uninterruptedSpot() (groups []string) {
+	for _, p := range b.pools {
+		if hasLaunched := p.Serial > firstSerial; hasLaunched && p.isSpot() && b.SpotLifetimes[p.Name] == 0 {
+			groups = append(groups, p.Name)
+		}
+	}
+	return groups
 }
 
 // schedule binds pending pods, and starts the jobs whose pods are all bound.

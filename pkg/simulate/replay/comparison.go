@@ -3,7 +3,9 @@ package replay
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -21,6 +23,11 @@ type Comparison struct {
 	// Systems has the results of Capmgr, GangsOnly, PodByPod and Consolidating. Scripts rely on this order.
 	Systems       []*Result     `json:"systems"`
 	Announcements Announcements `json:"announcements"`
+
+	// Restrictions names the settings that only capmgr obeys, and Unrestricted is its result without any. Both are empty if such settings
+	// made no difference.
+	Restrictions []string `json:"restrictions,omitempty"`
+	Unrestricted *Result  `json:"unrestricted,omitempty"`
 }
 
 // Compare runs the jobs with capmgr and, concurrently, with the baselines. It stops with an error when ctx is done.
@@ -30,18 +37,61 @@ func (r *Replay) Compare(ctx context.Context) (*Comparison, error) {
 	}
 	c := &Comparison{Jobs: len(r.Jobs), GPUHours: r.gpuHours(), LowerBound: r.LowerBound(), Systems: make([]*Result, 4)}
 	_, c.Surcharge = r.Surcharge()
-	runs, ctx := errgroup.WithContext(ctx)
+	var unrestricted *Result
+	runs, running := errgroup.WithContext(ctx)
 	runs.Go(func() (err error) {
-		c.Systems[0], c.Announcements, err = r.Capmgr(ctx)
+		c.Systems[0], c.Announcements, err = r.Capmgr(running)
 		return err
 	})
-	runs.Go(func() error {
+	runs.Go(func() (err error) {
 		others := *r
-		others.isCanceled = func() bool { return ctx.Err() != nil }
+		others.isCanceled = func() bool { return running.Err() != nil }
 		c.Systems[1], c.Systems[2], c.Systems[3] = others.GangsOnly(), others.PodByPod(), others.Consolidating()
-		return ctx.Err()
+		unrestricted, err = r.unrestricted(running)
+		return cmp.Or(running.Err(), err)
 	})
-	return c, runs.Wait()
+	err := runs.Wait()
+	if err == nil && unrestricted != nil && unrestricted.differsFrom(c.Systems[0]) {
+		c.Unrestricted = unrestricted
+		c.Restrictions, err = r.blame(ctx, unrestricted)
+	}
+	return c, err
+}
+
+// ForDisplay returns a copy in which the unrestricted result, if there is one, follows capmgr's among the systems.
+func (c *Comparison) ForDisplay() *Comparison {
+	out := *c
+	if c.Unrestricted != nil {
+		out.Systems = slices.Insert(slices.Clone(c.Systems), 1, c.Unrestricted)
+	}
+	return &out
+}
+
+// Conditions says in which ways the systems did not have the same conditions.
+func (c *Comparison) Conditions() (sentences []string) {
+	if len(c.Restrictions) > 0 {
+		sentences = append(sentences, "Only capmgr obeys these settings, which changed its result: "+someOf(c.Restrictions)+".",
+			"Compare the other systems with the second column.")
+	}
+	var groups []string
+	for _, s := range c.Systems {
+		groups = append(groups, s.UninterruptedSpot...)
+	}
+	if slices.Sort(groups); len(groups) > 0 {
+		sentences = append(sentences,
+			"The other systems gain from Spot nodes that this simulation never interrupts: "+someOf(slices.Compact(groups))+".",
+			"By default, capmgr avoids Spot nodes for work that an interruption would destroy. To simulate interruptions, add --spot "+groups[0]+"=1d.")
+	}
+	return sentences
+}
+
+// someOf lists names, as far as a sentence has room for them.
+func someOf(names []string) string {
+	const room = 8
+	if len(names) > room {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:room], ", "), len(names)-room)
+	}
+	return strings.Join(names, ", ")
 }
 
 // Caveat says why the costs cannot be compared, or returns "" if they can.

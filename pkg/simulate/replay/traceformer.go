@@ -32,7 +32,7 @@ func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err err
 	if !ok {
 		return nil, nil, refusal
 	}
-	return jobs, []string{fmt.Sprintf("%v. Earlier versions accepted this trace, so it is read as they read it: "+
+	return jobs, []string{fmt.Sprintf("%v. The trace is read as plain CSV instead: "+
 		"every row is a job, names are taken exactly as written, and gpus_per_pod and the checkpoint columns are ignored.", refusal)}, nil
 }
 

@@ -30,7 +30,10 @@ func openTable(text string) (*table, error) {
 	nearest, leastMissing := 1, requiredColumns
 	for number := 1; number <= maxTitleLines+1 && text != ""; number++ {
 		line, rest, _ := strings.Cut(text, "\n")
-		for _, separator := range ",;\t" {
+		if isSacctHeader(line) {
+			return openSacct(line, number, rest)
+		}
+		for _, separator := range ",;\t|" {
 			header, _ := readCells(newCSVReader(strings.ToLower(line), separator)) // A title need not be valid CSV.
 			missing := slices.DeleteFunc(slices.Clone(requiredColumns), func(name string) bool {
 				return slices.Contains(header, name)

@@ -1,0 +1,38 @@
+package replay
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestSacct(t *testing.T) {
+	const output = `JobID|JobName|Account|Submit|Elapsed|Timelimit|AllocTRES
+17|"a", b|nlp|2026-11-01T18:00:00|1-02:00:00|2-00:00:00|cpu=8,gres/gpu:a100=8,gres/gpu=8,gres/gpumem=0,mem=64G,node=2
+17.batch|batch|nlp|2026-11-01T19:00:00|1-02:00:00||cpu=4,gres/gpu=4,node=1
+18_1|sweep|vision|2026-11-01T18:10:00|05:00|UNLIMITED|cpu=1,gres/gpu:a100=3,node=2
+19|pending|nlp|2026-11-01T18:20:00|00:00:00|01:00:00|
+20|cpu|nlp|2026-11-01T18:30:00|00:10:00|01:00:00|cpu=1,node=1
+`
+	want := []Job{
+		{Name: "17", Queue: "nlp", GPUs: 8, GPUsPerPod: 4, Duration: 26 * time.Hour, Expected: 48 * time.Hour},
+		{Name: "18_1", Queue: "vision", GPUs: 3, GPUsPerPod: 1, Submit: 10 * time.Minute, Duration: 5 * time.Minute},
+	}
+	for _, end := range []string{"\n", "|\n", "\r\n"} {
+		got, warnings, err := ReadCurrentTrace(strings.NewReader(strings.ReplaceAll(output, "\n", end)))
+		if err != nil || !slices.Equal(got, want) || !strings.Contains(fmt.Sprint(warnings), "line 5 and 1 more") {
+			t.Errorf("with lines that end in %q, got %+v, %q, %v", end, got, warnings, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"JobID|JobName|Partition|Account|AllocCPUS|State|ExitCode\n": "lacks the field Submit; run sacct -P",
+		strings.Replace(output, "sweep", "a|b", 1):                   "line 4: has 8 fields",
+		strings.Replace(output, "gpu=8", "gpu=x", 1):                 "line 2: gpus",
+	} {
+		if _, err := ReadTrace(strings.NewReader(text)); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
