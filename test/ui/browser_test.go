@@ -53,6 +53,7 @@ func openTab(t *testing.T) tab {
 		chromedp.ExecPath(program),
 		chromedp.StartTimeout(timeout),
 		chromedp.DisableGPU,
+		chromedp.Flag("disable-lcd-text", true), // Colored edges would use up the palette of a film.
 		// The sandbox is not available in most containers, and the browser opens only our own pages.
 		chromedp.NoSandbox,
 		// These flags keep the browser from reaching anything but the servers of the test.

@@ -16,14 +16,19 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 )
 
-// startPlayground runs the example with a stopped clock, lets the tab open it, and returns the address of the overview.
-func startPlayground(t *testing.T, p tab) string {
+const (
+	firstButton  = ".experiments button"
+	budgetButton = `.experiments [action$="budget"] button`
+)
+
+// startPlayground runs the example at some speed, lets the tab open it, and returns the address of the overview.
+func startPlayground(t *testing.T, p tab, speed int) string {
 	t.Helper()
 	program, err := filepath.Abs("../../_output/bin/capmgr")
 	if err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program, "playground", "--no-browser", "--speed=0")
+	cmd := exec.CommandContext(t.Context(), program, "playground", "--no-browser", fmt.Sprint("--speed=", speed))
 	cmd.Dir, cmd.Stderr = t.TempDir(), os.Stderr
 	cmd.Env = append(os.Environ(), "HOME="+cmd.Dir, "XDG_CACHE_HOME="+cmd.Dir)
 	out, err := cmd.StdoutPipe()
@@ -48,18 +53,19 @@ func startPlayground(t *testing.T, p tab) string {
 // TestPlaygroundScreens also takes the pictures of the documentation, whose names begin with "ui-".
 func TestPlaygroundScreens(t *testing.T) {
 	p := openTab(t)
-	url := startPlayground(t, p)
+	url := startPlayground(t, p, 0)
 	sharp := screen{width: 1280, height: 900, scale: 1.5, colorScheme: "light"}
 	p.show(t, url, sharp)
-	p.picture(t, "ui-overview", "#teams")
-	p.show(t, url+"workloads/default/raycluster/tune", sharp)
+	p.click(t, budgetButton)
 	p.await(t, "the first suggestion", `document.querySelector(".changes li")?.innerText.includes("$15.37")`)
-	p.picture(t, "ui-workload", "#workload-queue")
+	p.picture(t, "ui-workload", "#workload-changes")
+	p.show(t, url, sharp)
+	p.click(t, firstButton)
 	for name, path := range map[string]string{
 		"overview": "", "workloads": "workloads/", "finished": "workloads/?state=finished", "queues": "queues/", "queue": "queues/research",
 		"spending": "spending/", "nodes": "nodes/", "node-group": "node-groups/g5-xlarge", "activity": "activity/",
 		"waiting": "workloads/default/raycluster/tune", "running": "workloads/default/raycluster/train",
-		"wasteful": "workloads/default/rayjob/benchmark",
+		"booting": "workloads/default/rayjob/finetune",
 	} {
 		p.checkScreens(t, "playground-"+name, url+path)
 	}
@@ -85,17 +91,11 @@ func (p tab) loadBy(t *testing.T, script string) {
 	}
 }
 
-func TestPlaygroundButton(t *testing.T) {
-	p := openTab(t)
-	startPlayground(t, p)
-	p.click(t, ".experiments button")
-	p.await(t, "the experiment to be done, and its nodes to be requested",
-		`document.querySelector(".experiments .pill") && document.getElementById("nodes").innerText.includes("for tune")`)
-}
-
 func TestFilterAndSort(t *testing.T) {
 	p := openTab(t)
-	p.show(t, startPlayground(t, p)+"workloads/", desktop)
+	url := startPlayground(t, p, 0)
+	p.click(t, budgetButton)
+	p.show(t, url+"workloads/", desktop)
 	expect := func(names string) {
 		t.Helper()
 		p.await(t, "the rows "+names, fmt.Sprintf(`[...document.querySelectorAll("td.name")].map(c => c.innerText).join(" ") === %q`, names))

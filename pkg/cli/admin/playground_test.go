@@ -251,7 +251,7 @@ func TestPlaygroundProgram(t *testing.T) {
 	if page, _ := io.ReadAll(response.Body); !strings.Contains(string(page), "research") {
 		t.Errorf("the page lacks the queue research:\n%s", page)
 	}
-	prints(t, "explain --playground raycluster/tune", "BudgetExceeded")
+	prints(t, "explain --playground raycluster/train", "Running")
 	pages, err := docs.CommandsAt("../../..", docs.Playground)
 	if err := errors.Join(err, os.Symlink(program, filepath.Join(cmd.Dir, "capmgr"))); err != nil {
 		t.Fatal(err)

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -36,6 +38,16 @@ func (p testPlayground) shows(path string, texts ...string) {
 	}
 }
 
+func (p testPlayground) lacks(path string, texts ...string) {
+	p.t.Helper()
+	_, page := p.request(http.MethodGet, path)
+	for _, text := range texts {
+		if strings.Contains(page, text) {
+			p.t.Errorf("at %s, %s says %q:\n%s", p.page.Now(), path, text, page)
+		}
+	}
+}
+
 // Users copy this file as the start of their own configuration.
 func TestExampleConfigurationHasNoWarnings(t *testing.T) {
 	var out strings.Builder
@@ -50,7 +62,7 @@ func TestExampleConfigurationHasNoWarnings(t *testing.T) {
 
 func TestExampleOpensWithAPast(t *testing.T) {
 	p := startExample(t)
-	p.shows("/ui/", "Things to try", "benchmark has finished", "Waiting workloads", "tune", "transcribe", "Spent in October", "Daily cost")
+	p.shows("/ui/", "Things to try", "Healthy", "Spent in October", "Daily cost")
 	p.shows("/ui/workloads/?state=finished&q=pretrain", "pretrain-")
 	p.shows("/ui/workloads/default/raycluster/train", "port-forward pod/train-head", "http://localhost:8265")
 	month := p.ledger.Load().Month()
@@ -59,9 +71,10 @@ func TestExampleOpensWithAPast(t *testing.T) {
 			t.Errorf("%s has spent only %s", team, spent)
 		}
 	}
-	prints(t, "usage --playground --since 7d --by workload", "rayjob/benchmark")
+	prints(t, "usage --playground --since 7d --by workload", "raycluster/train")
 
 	// A second start has the same past, and then applies what the user has changed.
+	p.press("budget")
 	p.edit("queues.yaml", "maxHourlyCost: 12", "maxHourlyCost: 30")
 	again := openPlayground(t, p.playgroundOptions)
 	if got, want := again.ledger.Load().Month().ToDate["vision"], month.ToDate["vision"]; got != want {
@@ -78,65 +91,8 @@ func TestExampleShowsWhatCapmgrOffers(t *testing.T) {
 	}
 	prints(t, "explain --playground rayservice/chat", "Running")
 	p.shows("/ui/workloads/?q=rayservice", "chat", "RayService 2 Running")
+	p.lacks("/ui/", "chat-new")
 	p.shows("/ui/workloads/default/rayjob/embed", "g5-xlarge-spot")
-	p.shows("/ui/", "caption", "ImagePullBackOff")
-	p.edit("caption.yaml", ":no-such-tag", "")
-	p.pass(time.Hour)
-	prints(t, "explain --playground rayjob/caption", "Running")
-}
-
-// Each suggestion has the effect that the page promises, alone and after the others.
-func TestEachSuggestionChangesThePage(t *testing.T) {
-	effects := map[string][]string{
-		"budget":  {"Requested 4 x g5-xlarge for tune", "Started tune"},
-		"waste":   {"transcribe on 2 GPUs"},
-		"preempt": {"Scaled detector from 6 to 4 workers", "Started assistant"},
-	}
-	try := func(p testPlayground, e experiment) {
-		_, before := p.request(http.MethodGet, "/ui/activity/")
-		if len(effects[e.ID]) == 0 || strings.Contains(before, effects[e.ID][0]) {
-			p.t.Fatalf("%s has no effect to look for, or the page shows it already:\n%s", e.ID, before)
-		}
-		p.shows("/ui/", e.Title, e.Before)
-		if status, text := p.request(http.MethodPost, overview.ExperimentsPath+e.ID); status != http.StatusSeeOther {
-			p.t.Fatalf("%s: got status %d: %s", e.ID, status, text)
-		}
-		p.pass(6 * time.Minute)
-		p.shows("/ui/", e.After)
-		p.shows("/ui/activity/", effects[e.ID]...)
-	}
-	for k, first := range experiments {
-		t.Run("beginning with "+first.ID, func(t *testing.T) {
-			p := startExample(t)
-			for n := range experiments {
-				try(p, experiments[(k+n)%len(experiments)])
-			}
-		})
-	}
-}
-
-func TestSuggestionsEndWithTheirSituation(t *testing.T) {
-	const again = "To start again"
-	p := startExample(t)
-	lacks := func(texts ...string) {
-		t.Helper()
-		_, page := p.request(http.MethodGet, "/ui/")
-		for _, text := range texts {
-			if strings.Contains(page, text) {
-				t.Errorf("at %s, the page says %q", p.page.Now(), text)
-			}
-		}
-	}
-	lacks(again)
-	p.pass(6 * time.Hour) // train has ended, so tune runs.
-	lacks(experiments[0].Before, again)
-	p.shows("/ui/", experiments[1].Before)
-	p.pass(4 * time.Hour)
-	lacks(experiments[0].Before, experiments[1].Before, experiments[2].Before, "Try it")
-	p.shows("/ui/", again)
-
-	p = startPlayground(t, playgroundOptions{})
-	lacks(again)
 }
 
 // advice returns the suggestions for a waiting workload, without the forecast that comes first.
@@ -204,6 +160,7 @@ func TestTeamsKeepTheirColors(t *testing.T) {
 // The clock of a playground passes the simulated start within seconds, while the page still shows the same suggestions.
 func TestSuggestionsIncludeTheBootTime(t *testing.T) {
 	p := startExample(t)
+	p.press("budget")
 	const page, budget = "/ui/workloads/default/raycluster/tune", "Raise the budget of queue research"
 	for text, began := "", time.Now(); !strings.Contains(text, budget) && time.Since(began) < 10*time.Minute; time.Sleep(50 * time.Millisecond) {
 		_, text = p.request(http.MethodGet, page)
@@ -217,37 +174,24 @@ func TestOldNodesHaveTheirAgeInDays(t *testing.T) {
 	prints(t, "explain --playground nodegroup/g5-xlarge", " 4 days ")
 }
 
-// These cases change nothing, so they share one simulation of the month.
-func TestExampleAsItOpens(t *testing.T) {
-	session := startExample(t).playgroundSession
-	run := func(name string, check func(testPlayground)) {
-		t.Run(name, func(t *testing.T) { check(testPlayground{session, t}) })
-	}
-	run("commands", func(p testPlayground) {
-		const explain, note = "explain -n default rayjob/benchmark --playground", "The playground has no API server"
-		p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note)
-		prints(p.t, "status --playground", "capmgr "+explain, note)
-		prints(p.t, explain, "Finished")
-	})
-	run("finished workload", func(p testPlayground) {
-		p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
-		p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
-	})
-	run("advice to delete", func(p testPlayground) {
-		first := p.advice("transcribe")[0]
-		prints(p.t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
-		if first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
-			p.t.Errorf("the first suggestion is %+v", first)
+func TestForgottenJob(t *testing.T) {
+	p := startExample(t)
+	for _, name := range []string{"benchmark.yaml", "transcribe.yaml"} {
+		text, err := os.ReadFile(filepath.Join("testdata/forgotten", name))
+		if err != nil {
+			t.Fatal(err)
 		}
-	})
-	run("unit of a budget", func(p testPlayground) {
-		p.shows("/ui/", "to 8.05 (dollars per hour)")
-	})
-	run("budget in explain", func(p testPlayground) {
-		prints(p.t, "explain --playground raycluster/tune", "15.37")
-		p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
-	})
-	run("headline", func(p testPlayground) {
-		p.shows("/ui/", "caption has failed to start (since ", "1 more problem needs attention", "1 other problem is temporary")
-	})
+		p.write(name, string(text))
+		p.pass(2 * time.Hour)
+	}
+	const explain, note = "explain -n default rayjob/benchmark --playground", "The playground has no API server"
+	p.shows("/ui/", "capmgr "+explain, "kubectl patch queue speech", note, "to 8.05 (dollars per hour)")
+	prints(t, "status --playground", "capmgr "+explain, note)
+	p.commandsAgree()
+	p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
+	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
+	prints(t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
+	if first := p.advice("transcribe")[0]; first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
+		t.Errorf("the first suggestion is %+v", first)
+	}
 }

@@ -2,10 +2,7 @@ package admin
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,13 +13,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// experiment is a suggestion on the example's page. It only edits a file, as the user could do by hand.
+// experiment is a suggestion on the example's page. It only adds a file, as the user could do by hand.
 type experiment struct {
 	web.Experiment
 
-	// edit returns the new text of the file. An empty text stands for a file that does not exist.
-	edit func(text string) string
-	// applies reports whether the text Before is true. The example's jobs end as its clock runs, so each situation passes.
+	// applies reports whether it would have its effect. The example's jobs end as its clock runs, so some situations pass.
 	applies func(decision) bool
 }
 
@@ -64,89 +59,71 @@ func (d decision) mustTakeFromVision() bool {
 	return vision != nil && vision.Quota.MilliGPU != snapshot.Unlimited && held-vision.Quota.MilliGPU >= 2000
 }
 
+func always(decision) bool { return true }
+
 var experiments = []experiment{
 	{
 		web.Experiment{
-			ID: "budget", File: "queues.yaml", Title: "Raise a budget to $15.37/h",
-			Before: "tune is waiting, because research may spend only $12 per hour.",
-			After:  "capmgr buys four nodes, and tune starts when they have booted.",
+			ID: "submit", File: "finetune.yaml", Page: "/ui/workloads/default/rayjob/finetune", Title: "Submit a job",
+			Effect: "capmgr buys four nodes, starts all pods together, and gives the nodes back.",
 		},
-		func(text string) string {
-			return strings.Replace(text, "{maxHourlyCost: 12}", "{maxHourlyCost: 15.37}", 1)
-		},
-		func(d decision) bool { return d.hasReason("tune", plan.BudgetExceeded) },
+		always,
 	},
 	{
 		web.Experiment{
-			ID: "waste", File: "benchmark.yaml", Title: "Delete a forgotten job",
-			Before: "benchmark finished days ago, but still holds GPUs that its team needs.",
-			After:  "transcribe starts on the GPUs that benchmark has held.",
+			ID: "preempt", File: "assistant.yaml", Page: "/ui/workloads/default/raycluster/detector", Title: "Launch an urgent service",
+			Effect: "It takes two GPUs from a training, whose workers return on new nodes.",
 		},
-		func(string) string { return "" },
-		func(d decision) bool {
-			return d.hasReason("benchmark", plan.Finished) && d.hasReason("transcribe", plan.WaitingForQuota)
-		},
-	},
-	{
-		web.Experiment{
-			ID: "preempt", File: "assistant.yaml", Title: "Launch an urgent service",
-			Before: "All GPUs are in use, but serving has two left in its quota.",
-			After:  "assistant takes two workers from vision, which is over its quota.",
-		},
-		func(text string) string { return cmp.Or(text, string(exampleFile("assistant.yaml"))) },
 		// After train, short jobs come and go, and the card would keep reappearing although assistant may get their GPUs instead.
 		func(d decision) bool { return d.hasReason("train", plan.Running) && d.mustTakeFromVision() },
 	},
+	{
+		web.Experiment{
+			ID: "break", File: "caption.yaml", Page: "/ui/workloads/default/rayjob/caption", Title: "Break an image",
+			Effect: "A job cannot pull its image. capmgr says so, and stops paying for its nodes.",
+		},
+		always,
+	},
+	{
+		web.Experiment{
+			ID: "budget", File: "tune.yaml", Page: "/ui/workloads/default/raycluster/tune", Title: "Ask for too much",
+			Effect: "A job would exceed a budget. capmgr says when it starts, and what would help.",
+		},
+		func(d decision) bool { return d.hasReason("train", plan.Running) },
+	},
 }
 
-// edited returns the path of the experiment's file, and its text before and after the edit.
-func (e experiment) edited(dir string) (path, before, after string, err error) {
-	path = filepath.Join(dir, e.File)
-	file, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return path, "", e.edit(""), nil
-	}
-	if err != nil {
-		return path, "", "", err
-	}
-	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, maxPlaygroundFiles+1))
-	if len(text) > maxPlaygroundFiles {
-		err = fmt.Errorf("%s has more than %d MiB", path, maxPlaygroundFiles>>20)
-	}
-	return path, string(text), e.edit(string(text)), err
+// isDone reports whether the directory has the experiment's file, or whether another file has created the workload of that name.
+func (p *playgroundSession) isDone(e experiment) bool {
+	_, err := os.Lstat(filepath.Join(p.dir, e.File))
+	_, reason := p.last.Load().find(strings.TrimSuffix(e.File, ".yaml"))
+	return err == nil || reason != ""
 }
 
-// experiments returns the suggestions for the page. An experiment counts as done if its edit would change nothing. One that is
-// not done is left out unless its situation exists.
+// experiments returns the suggestions for the page. One that is not done is left out unless its situation exists.
 func (p *playgroundSession) experiments() (all []web.Experiment) {
 	if !p.isExample {
 		return nil
 	}
 	for _, e := range experiments {
-		_, before, after, err := e.edited(p.dir)
-		if e.Done = before == after; err == nil && (e.Done || e.applies(*p.last.Load())) {
+		if e.Done = p.isDone(e); e.Done || e.applies(*p.last.Load()) {
 			all = append(all, e.Experiment)
 		}
 	}
 	return all
 }
 
-// runExperiment edits the file of an experiment, and applies it at once.
-func (p *playgroundSession) runExperiment(id string) error {
+// runExperiment adds the file of an experiment, and applies it at once.
+func (p *playgroundSession) runExperiment(id string) (page string, err error) {
 	k := slices.IndexFunc(experiments, func(e experiment) bool { return e.ID == id })
 	if k < 0 || !p.isExample {
-		return fmt.Errorf("this playground has no experiment %q", id)
+		return "", fmt.Errorf("this playground has no experiment %q", id)
 	}
+	e := experiments[k]
 	p.mu.Lock() // The clock must not read a file that is half written.
-	path, before, after, err := experiments[k].edited(p.dir)
-	switch {
-	case err != nil || before == after:
-	case after == "":
-		err = os.Remove(path)
-	default:
-		err = os.WriteFile(path, []byte(after), 0o600)
+	if !p.isDone(e) {
+		err = os.WriteFile(filepath.Join(p.dir, e.File), exampleFile(e.File), 0o600)
 	}
 	p.mu.Unlock()
-	return cmp.Or(err, p.reload())
+	return e.Page, cmp.Or(err, p.reload())
 }

@@ -95,7 +95,7 @@ func (o playgroundOptions) fill(start *simulate.ClusterSnapshot, jobs []replay.J
 	case o.trace != "":
 		names = []string{"config.yaml", "nodes.yaml"}
 	case o.config == "":
-		names = append(names, "benchmark.yaml", "caption.yaml", pastMarker)
+		names = append(names, pastMarker)
 		fallthrough
 	default:
 		exampleQueues = []string{"research", "serving", "speech", "vision"}

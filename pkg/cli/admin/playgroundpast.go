@@ -37,14 +37,10 @@ var exampleArrivals = []struct {
 	name string
 	age  time.Duration
 }{
-	{"benchmark", 5*24*time.Hour + 2*time.Hour},
-	{"caption", 11 * time.Hour},
 	{"embed", 9*time.Hour + 30*time.Minute},
 	{"detector", 9 * time.Hour},
 	{"whisper", 7*time.Hour + 20*time.Minute},
 	{"train", 6*time.Hour + 45*time.Minute},
-	{"tune", 95 * time.Minute},
-	{"transcribe", 25 * time.Minute},
 }
 
 // jobSeries is a sequence of similar jobs, each of which is submitted some time after the previous one should have ended.
@@ -63,7 +59,7 @@ var exampleJobs = []jobSeries{
 	{name: "pretrain", queue: "research", sizes: []int{4, 8, 8}, gpusPerPod: 4, runtime: 20, pause: 3},
 	{name: "segment", queue: "vision", sizes: []int{2, 4}, runtime: 16, pause: 5, checkpointInterval: 15 * time.Minute},
 	{name: "augment", queue: "vision", sizes: []int{2, 3, 4}, runtime: 10, pause: 12},
-	{name: "finetune", queue: "speech", sizes: []int{2, 4}, runtime: 14, pause: 6},
+	{name: "align", queue: "speech", sizes: []int{2, 4}, runtime: 14, pause: 6},
 	{name: "scoring", queue: "serving", priorityClass: v1alpha1.PriorityClassInference, sizes: []int{2}, runtime: 5, pause: 60},
 }
 
@@ -136,7 +132,7 @@ func builtInExample() (loaded *v1alpha1.Config, all []runtime.Object, err error)
 	if loaded, err = config.Decode(exampleFile("config.yaml")); err != nil {
 		return nil, nil, err
 	}
-	for _, name := range []string{"nodes.yaml", "queues.yaml", "workloads.yaml", "benchmark.yaml", "caption.yaml"} {
+	for _, name := range []string{"nodes.yaml", "queues.yaml", "workloads.yaml"} {
 		objects, _, err := playgroundObjects(string(exampleFile(name)))
 		if err != nil {
 			return nil, nil, fmt.Errorf("%s: %w", name, err)

@@ -35,6 +35,8 @@ type record struct {
 	subject string
 	// terminated is the number of nodes that were terminated.
 	terminated int
+	// node is set for a termination.
+	node formerNode
 }
 
 // recordAbout returns a record that concerns one workload.
@@ -102,9 +104,10 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 			key:        "terminate/" + step.Instance,
 			text:       message.Format("Terminated %s: %s", message.NodeName(cmp.Or(step.Node, step.Instance)), step.Reason),
 			terminated: 1,
+			node:       formerNode{name: cmp.Or(step.Node, step.Instance), instance: step.Instance},
 		}
 		if g := s.NodeGroup(step.Group); g != nil {
-			r.hourly = -g.Price
+			r.hourly, r.node.gpus = -g.Price, gpusOfNode(g)
 		}
 		return r
 	}

@@ -40,6 +40,7 @@ type History struct {
 	changes map[string]record
 	// consolidations has the nodes that were emptied to save money and have not been terminated yet.
 	consolidations consolidations
+	buyers         buyers
 	// seen has the time at which each current problem was first seen, by its ID.
 	seen map[string]time.Time
 	// healthySince is zero while a problem needs attention.
@@ -58,9 +59,10 @@ func (h *History) Add(in Input) {
 	}
 	maps.DeleteFunc(h.changes, func(_ string, r record) bool { return now.Sub(r.time) > retryWindow })
 	h.consolidations.forgetUsedNodes(in.Snapshot)
+	h.buyers = h.buyers.after(in.Snapshot)
 	for _, step := range in.Plan.Steps {
 		if r := recordOf(in.Snapshot, h.consolidations.follow(in.Snapshot, step)); !r.text.IsZero() {
-			r.time = now
+			r.time, r.node.buyer = now, h.buyers[r.node.instance]
 			h.add(r)
 		}
 	}

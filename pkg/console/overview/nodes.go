@@ -73,6 +73,8 @@ type Node struct {
 
 	// note is Note before it is rendered for a viewer.
 	note message.Text
+	// instance is the ID of its instance, if it has one.
+	instance string
 }
 
 func nodeGroupsOf(in Input) (out []NodeGroup) {
@@ -97,6 +99,7 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 				Hourly:   g.InstanceCost(i).Billed,
 				note:     coming[i.ID].note,
 				UsableAt: coming[i.ID].at,
+				instance: i.ID,
 			}
 			if n.note.IsZero() {
 				n.State, n.note = NodeUnusable, message.Plain(neverJoined)
@@ -155,7 +158,7 @@ func nodeOf(
 	in Input, n *snapshot.Node, g *snapshot.NodeGroup,
 	gangs map[snapshot.GangID]*snapshot.Gang, coming map[string]arrival,
 ) Node {
-	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000)}
+	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000), instance: n.InstanceID}
 	used, byQueue := int64(0), map[string]int64{}
 	var users []message.Text
 	named := map[snapshot.ObjectRef]bool{}

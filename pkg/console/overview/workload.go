@@ -74,6 +74,8 @@ type WorkloadDetails struct {
 	// Considered says why the waiting pods do not fit on the nodes and node groups. It is nil if the status has no such details.
 	Considered *plan.Details `json:"considered,omitempty"`
 
+	// Nodes has the nodes that it uses, or that were bought for it. It is empty unless the viewer may see nodes.
+	Nodes []Node `json:"-"`
 	// OpensQueue is true if the viewer may open the page of its queue.
 	OpensQueue bool `json:"-"`
 	// ForwardDashboard is the command that forwards a local port to its Ray dashboard. It is empty if there is none.
@@ -101,7 +103,11 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	if head := rayHead(g); head != nil {
 		w.ForwardDashboard = forwardDashboard(head)
 	}
-	w.History = historyOf(in, v, g)
+	var ended time.Time
+	if g.End != nil {
+		ended = g.End.At
+	}
+	w.History, w.Nodes = historyOf(in, v, g.Ref(), g.Created, ended), nodesOfGang(in, v, g.ID)
 	w.Queued = workloadsOf(in, v, func(other *snapshot.Gang) bool {
 		return other.Queue == g.Queue && (w.OpensQueue || v.sees(other))
 	})
@@ -171,21 +177,6 @@ func groupsOf(g *snapshot.Gang) (out []Group) {
 			}
 		}
 		out = append(out, row)
-	}
-	return out
-}
-
-// historyOf returns what happened to a gang.
-func historyOf(in Input, v view, g *snapshot.Gang) []Event {
-	out := []Event{{Time: g.Created, Text: v.render(message.Plain("Created"))}}
-	for _, r := range in.History.records {
-		if slices.Contains(r.about, g.Ref().Object()) && !r.time.Before(g.Created) {
-			out = append(out, v.event(r))
-		}
-	}
-	if g.End != nil && !g.End.At.IsZero() {
-		out = append(out, Event{Time: g.End.At, Text: v.render(message.Plain("Finished"))})
-		slices.SortStableFunc(out, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	}
 	return out
 }

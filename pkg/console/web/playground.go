@@ -21,17 +21,19 @@ type Playground struct {
 	IsExample bool
 	// Experiments returns what the user can try. It must not wait for the simulation.
 	Experiments func() []Experiment
-	// Run applies the experiment with the given ID.
-	Run func(id string) error
+	// Run applies the experiment with the given ID, and returns the path of the page that shows its effect.
+	Run func(id string) (page string, err error)
 }
 
-// Experiment is a change to the files of a playground.
+// Experiment adds a workload to the files of a playground.
 type Experiment struct {
 	ID, Title string
-	// Before describes the situation, and After says what the change does.
-	Before, After string
-	// File is the name of the file that it changes.
+	// Effect says what the change does.
+	Effect string
+	// File is the name of the file that it adds.
 	File string
+	// Page is the path of the page that shows its effect.
+	Page string
 	Done bool
 }
 
@@ -55,15 +57,16 @@ func (p *Playground) card() element {
 }
 
 func (e Experiment) node() g.Node {
-	action := h.Form(h.Method("post"), h.Action(overview.ExperimentsPath+e.ID), h.Button(h.Title("This changes "+e.File), g.Text("Try it")))
-	return h.Li(h.Div(h.H3(g.Text(e.Title)), para("small quiet", g.Text(choose(e.Done, e.After, e.Before)))),
-		choose(e.Done, pill("good", "Done"), action))
+	action := h.Form(h.Method("post"), h.Action(overview.ExperimentsPath+e.ID), h.Button(h.Title("This adds "+e.File), g.Text("Try it")))
+	return h.Li(h.Div(h.H3(g.Text(e.Title)), para("small quiet", g.Text(e.Effect))),
+		choose(e.Done, moreLink(e.Page, "Watch"), action))
 }
 
 func (s *Server) serveExperiment(w http.ResponseWriter, r *http.Request) {
-	if err := s.Playground.Run(r.PathValue("id")); err != nil {
+	page, err := s.Playground.Run(r.PathValue("id"))
+	if err != nil {
 		s.fail(w, r, fmt.Errorf("%w: %w", ErrInvalid, err))
 		return
 	}
-	http.Redirect(w, r, "/ui/", http.StatusSeeOther)
+	http.Redirect(w, r, page, http.StatusSeeOther)
 }

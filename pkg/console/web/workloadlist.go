@@ -112,7 +112,7 @@ func (s *Server) finishedFor(r *http.Request, o *overview.Overview, current []li
 			row.Runtime = max(0, w.Runtime-max(0, w.Ended.Sub(row.Since))) // The ledger counts the time since its end as runtime.
 			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
 		case w.Finished:
-			name := message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object(), Gone: true}}
+			name := message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object()}}
 			row := workload{Name: name, Queue: w.Queue, Reason: plan.Finished, GPUs: w.MilliGPUs, Since: w.Ended, Runtime: w.Runtime}
 			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
 		}

@@ -22,20 +22,20 @@ type workloadView struct {
 
 	// Changes lists the changes that would start the workload sooner. The first entry is the forecast without a change.
 	Changes []overview.Change
-	// Lost is the cost of the work that restarts have destroyed.
-	Lost snapshot.Dollars
+	// Charged is what the ledger has recorded for it.
+	Charged ledger.Usage
 }
 
-func (s *Server) viewWorkload(r *http.Request, viewer overview.Viewer, in overview.Input, _ *overview.Overview) (view, error) {
+func (s *Server) viewWorkload(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
 	w := overview.WorkloadOf(in, viewer, r.PathValue("namespace"), r.PathValue("kind"), r.PathValue("name"))
 	if w == nil {
-		return nil, errNotFound
+		return s.viewPastWorkload(r, in, o)
 	}
 	v := workloadView{WorkloadDetails: w}
 	if l := s.latestLedger(); l != nil {
 		// The ledger also includes earlier runs of a restarted workload, but may be a minute behind.
-		charged := usage.ChargedTo(l, in.Snapshot, w.Object.GangID())
-		v.Cost, v.Lost = max(v.Cost, charged.Total().Cost), charged.Parts[ledger.Lost].Cost
+		v.Charged = usage.ChargedTo(l, in.Snapshot, w.Object.GangID())
+		v.Cost = max(v.Cost, v.Charged.Total().Cost)
 	}
 	if !w.Running && s.Advise != nil {
 		v.Changes = overview.ChangesFor(in, viewer, s.changesFor(in, w.Object.GangID()))
@@ -49,12 +49,14 @@ func (v workloadView) parts(f frame) []part {
 	return []part{
 		{"workload-title", v.banner(f)},
 		{"workload-answer", v.answer()},
+		{"workload-capacity", v.nodes()},
 		{"workload-changes", v.changes(f)},
+		{"workload-history", v.history(f).half()},
+		{"workload-pods", v.pods().half()},
+		{"workload-cost", v.bill().half()},
 		{"dashboard", v.dashboard(f)},
 		{"workload-queue", section("h-queue", len(v.Queued) > 0,
 			heading("h-queue", "Queue "+v.Queue+" over time", note("Based on declared runtimes and deadlines")), lanes(f, v))},
-		{"workload-history", v.history(f).half()},
-		{"workload-pods", v.pods().half()},
 		{"workload-nodes", v.considered(f)},
 	}
 }
@@ -70,22 +72,26 @@ func (v workloadView) banner(f frame) element {
 	if v.Reason == plan.Finished {
 		age = figure("Finished", withUnit(f.lasting(v.Since), " ago"), f.clock(v.Since))
 	}
+	lost := v.Charged.Parts[ledger.Lost].Cost
 	return banner("State and cost", about, age,
 		g.If(!v.Expected.IsZero() && v.Reason != plan.Finished,
 			figure(choose(v.Running, "Ends", "Starts"), g.Text(f.clock(v.Expected)), "estimated")),
-		figure("GPUs", g.Text(gpus(v.GPUs)), choose(v.Running, "allocated", "needed to start")),
+		figure("GPUs", g.Text(gpus(v.GPUs)), choose(v.Running, "allocated", choose(v.isOver(), "released", "needed to start"))),
 		g.If(v.Hourly != 0, figure("Cost now", perHour(v.Hourly), "")),
-		g.If(v.Hourly != 0 || v.Cost != 0, figure("Cost so far", g.Text(overview.Sum(v.Cost)), "in all runs")),
-		g.If(v.Lost > 0, figure("Lost in restarts", g.Text(overview.Sum(v.Lost)), "")))
+		g.If(v.Hourly != 0 || v.Cost != 0, figure(choose(v.isOver(), "Total cost", "Cost so far"), g.Text(overview.Sum(v.Cost)), "in all runs")),
+		g.If(lost > 0, figure("Lost in restarts", g.Text(overview.Sum(lost)), "")))
 }
+
+// isOver reports whether the workload has finished, and its pods are gone.
+func (v workloadView) isOver() bool { return v.Reason == plan.Finished && !v.Running }
 
 func (v workloadView) answer() element {
 	line := func(name string, text message.Spans) g.Node {
 		return g.If(len(text) > 0, g.Group{h.Dt(g.Text(name)), h.Dd(sentence(text))})
 	}
 	return section("h-status", true, heading("h-status", "Status", h.Code(h.Class("quiet"), g.Text(plan.Status{Reason: v.Reason, Health: v.Health}.State()))),
-		h.Dl(h.Class("answer"), line(choose(v.Running, "Now", "Why it waits"), v.Why),
-			line(choose(v.Running, "What comes next", "When it starts"), v.When), line("What you can do", v.Help)))
+		h.Dl(h.Class("answer"), line(choose(v.Running || v.isOver(), "Now", "Why it waits"), v.Why),
+			line(choose(v.Running || v.isOver(), "What comes next", "When it starts"), v.When), line("What you can do", v.Help)))
 }
 
 func (v workloadView) changes(f frame) element {
@@ -139,16 +145,60 @@ func (v workloadView) history(f frame) element {
 	if v.Reason == plan.Finished && v.Running {
 		now = choose(v.GPUs > 0, "Still holds "+snapshot.FormatGPUs(v.GPUs), "Still has pods")
 	}
+	if v.isOver() {
+		now = "Holds no GPUs"
+	}
 	return f.timeline(v.History, now, expected)
 }
 
 func (v workloadView) pods() element {
 	type group = overview.Group
-	return section("h-pods", true, heading("h-pods", "Pods"), table("", v.Groups,
+	return section("h-pods", !v.isOver(), heading("h-pods", "Pods"), table("", v.Groups,
 		textColumn("Group", "name", func(p group) string { return p.Name }),
 		textColumn("Ready", "num", func(p group) string { return fmt.Sprintf("%d of %d", p.Ready, p.Running) }),
 		textColumn("Minimum", "num", func(p group) string { return strconv.Itoa(p.Minimum) }),
 		textColumn("Desired", "num", func(p group) string { return strconv.Itoa(p.Desired) })))
+}
+
+// bill says what a finished workload has paid for.
+func (v workloadView) bill() element {
+	var paid []ledger.Category
+	for c := range ledger.NumCategories {
+		if v.Charged.Parts[c].Cost > 0 {
+			paid = append(paid, c)
+		}
+	}
+	return section("h-bill", v.isOver() && len(paid) > 0, heading("h-bill", "Where the money went"), table("", paid,
+		textColumn("Category", "", func(c ledger.Category) string { return categoryTexts[c] }),
+		textColumn("Cost", "num", func(c ledger.Category) string { return overview.Sum(v.Charged.Parts[c].Cost) })),
+		para("after small quiet", g.Text("Nodes that stay idle afterwards are charged to the queue.")))
+}
+
+// nodes shows a tile for each of the workload's nodes.
+func (v workloadView) nodes() element {
+	const maxTiles = 12
+	var hourly snapshot.Dollars
+	for _, n := range v.Nodes {
+		hourly += n.Hourly
+	}
+	more := len(v.Nodes) - maxTiles
+	return section("h-capacity", len(v.Nodes) > 0, heading("h-capacity", "Nodes", note(cost(hourly))),
+		h.Ul(h.Class("tiles"), g.Map(v.Nodes[:min(len(v.Nodes), maxTiles)], nodeTile)),
+		g.If(more > 0, para("after quiet", g.Text("and "+plan.Count(more, "more node")))))
+}
+
+func nodeTile(n overview.Node) g.Node {
+	states := map[overview.NodeState]g.Node{
+		overview.NodeComing:     pill("warn", "Booting"),
+		overview.NodeInUse:      pill("good", "In use"),
+		overview.NodeIdle:       pill("", "Idle"),
+		overview.NodeUnusable:   pill("bad", "Unusable"),
+		overview.NodeTerminated: pill("", "Terminated"),
+	}
+	hasPage := n.Name != "" && n.State != overview.NodeTerminated
+	return h.Li(h.Data("state", string(n.State)),
+		div("head", h.B(choose(hasPage, linkTo("nodes", n.Name), g.Text(cmp.Or(n.Name, "New node")))), states[n.State]),
+		para("small quiet", linked(n.Note)))
 }
 
 // considered lists the nodes and node groups on which a pod does not fit.

@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 
@@ -76,7 +77,7 @@ func (c *kubeRayOperator) reconcileService(s *rayv1.RayService) {
 		return
 	}
 	s = s.DeepCopy()
-	s.Status.PendingServiceStatus.RayClusterName = s.Name + "-new"
+	s.Status.PendingServiceStatus.RayClusterName = cmp.Or(s.Status.PendingServiceStatus.RayClusterName, s.Name+"-new")
 	c.createCluster(s, s.Status.PendingServiceStatus.RayClusterName, &s.Spec.RayClusterSpec)
 	c.api.Put(s)
 }

@@ -145,6 +145,8 @@ func replace(w *simulate.World, m store.Object) error {
 	case *queuev2.Queue, *corev1.Node:
 		w.Put(o)
 		return nil
+	case *rayv1.RayService: // The pages show the name of its cluster, and people look for the name in their file.
+		o.Status.PendingServiceStatus.RayClusterName = o.Name
 	case *rayv1.RayJob:
 		if o.Spec.RayClusterSpec == nil && len(o.Spec.ClusterSelector) == 0 {
 			return errors.New("spec.rayClusterSpec or spec.clusterSelector is required")

@@ -4,7 +4,7 @@ apiVersion: ray.io/v1
 kind: RayJob
 metadata:
   name: caption
-  labels: {kai.scheduler/queue: vision}
+  labels: {kai.scheduler/queue: speech}
   annotations: {capmgr.io/expected-runtime: 16h}
 spec:
   entrypoint: python caption.py

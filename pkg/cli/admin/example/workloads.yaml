@@ -47,7 +47,7 @@ spec:
           containers:
           - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
 ---
-# detector is elastic. It needs two workers, and has four more while there is room for them.
+# detector is an elastic training. It needs two workers, and has four more while there is room for them.
 apiVersion: ray.io/v1
 kind: RayCluster
 metadata:
@@ -96,32 +96,6 @@ spec:
           containers:
           - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
 ---
-# transcribe waits, because its team is at its limit.
-apiVersion: ray.io/v1
-kind: RayJob
-metadata:
-  name: transcribe
-  labels: {kai.scheduler/queue: speech}
-  annotations: {capmgr.io/expected-runtime: 5h}
-spec:
-  entrypoint: python transcribe.py
-  shutdownAfterJobFinishes: true
-  rayClusterSpec:
-    headGroupSpec:
-      template:
-        spec:
-          containers:
-          - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
-    workerGroupSpecs:
-    - groupName: gpu
-      replicas: 2
-      minReplicas: 2
-      maxReplicas: 16
-      template:
-        spec:
-          containers:
-          - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
----
 # train uses almost all of the hourly budget of its team, and ends after its expected runtime.
 apiVersion: ray.io/v1
 kind: RayCluster
@@ -144,26 +118,3 @@ spec:
       spec:
         containers:
         - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 4}}}
----
-# tune waits until train ends, or until you raise the budget in queues.yaml.
-apiVersion: ray.io/v1
-kind: RayCluster
-metadata:
-  name: tune
-  labels: {kai.scheduler/queue: research}
-  annotations: {capmgr.io/expected-runtime: 6h}
-spec:
-  headGroupSpec:
-    template:
-      spec:
-        containers:
-        - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
-  workerGroupSpecs:
-  - groupName: gpu
-    replicas: 4
-    minReplicas: 4
-    maxReplicas: 16
-    template:
-      spec:
-        containers:
-        - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
