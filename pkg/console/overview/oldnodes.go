@@ -71,6 +71,9 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 	if isKnown {
 		old, p.Action = f.Plan.OldNodes[k], message.Plain("capmgr is replacing it")
 	}
+	if old.Saving > 0 && (old.Obstacle == plan.NotSettled || old.Obstacle != "" && old.Obstacle.PassesByItself()) { // A cheaper node may not be on sale.
+		return nil
+	}
 	if old.Obstacle != "" {
 		p.Action = message.Sentences(message.Plain("The node stays for now, because "+string(old.Obstacle)), message.ForOperators(old.Limit))
 	}
