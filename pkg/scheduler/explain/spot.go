@@ -36,8 +36,19 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 	}
 	if len(clauses) > 0 {
 		slices.Sort(clauses)
-		s.Message = s.Message.Then("It gets %s", strings.Join(slices.Compact(clauses), ", and "))
+		s.Message = s.Message.Then("It gets %s", joinClauses(slices.Compact(clauses)))
 	}
+}
+
+// joinClauses joins sorted clauses, and names each kind of node only once.
+func joinClauses(clauses []string) string {
+	parts := slices.Clone(clauses)
+	for k := 1; k < len(clauses); k++ {
+		if kind, reason, found := strings.Cut(clauses[k], " nodes "); found && strings.HasPrefix(clauses[k-1], kind+" nodes ") {
+			parts[k] = "also " + reason
+		}
+	}
+	return strings.Join(parts, ", and ")
 }
 
 // spotUses returns one pod for each use of the node groups by a gang's running and placed pods.
