@@ -65,7 +65,7 @@ func TestPlaygroundScreens(t *testing.T) {
 		"overview": "", "workloads": "workloads/", "finished": "workloads/?state=finished", "queues": "queues/", "queue": "queues/research",
 		"spending": "spending/", "nodes": "nodes/", "node-group": "node-groups/g5-xlarge", "activity": "activity/",
 		"waiting": "workloads/default/raycluster/tune", "running": "workloads/default/raycluster/train",
-		"booting": "workloads/default/rayjob/finetune",
+		"period": "spending/?period=7d", "booting": "workloads/default/rayjob/finetune",
 	} {
 		p.checkScreens(t, "playground-"+name, url+path)
 	}

@@ -85,7 +85,10 @@ func TestExampleOpensWithAPast(t *testing.T) {
 
 func TestExampleShowsWhatCapmgrOffers(t *testing.T) {
 	p := startExample(t)
-	p.shows("/ui/spending/", "Spending Spent in October", "GPU utilization", "Saved with Spot")
+	p.shows("/ui/spending/", "Spent in October", "GPU utilization", "Saved with Spot")
+	p.shows("/ui/spending/?period=7d", "to October 28, 14:00 UTC", "research")
+	p.shows("/ui/spending/?period=last-month", "Nothing is recorded")
+	p.shows("/ui/spending/?period=x", "period must be")
 	if _, page := p.request(http.MethodGet, "/ui/spending/"); strings.Contains(page, "not measured") || strings.Contains(page, "unknown") {
 		t.Errorf("the spending is incomplete:\n%s", page)
 	}

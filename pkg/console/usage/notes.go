@@ -22,7 +22,7 @@ func (s *sentences) addIf(applies bool, format string, args ...any) {
 func (c Caveats) notes(estimated snapshot.Dollars, total Amounts) []string {
 	var s sentences
 	if u := total.Utilization; u != nil {
-		s = append(s, fmt.Sprintf("Workloads really used %s of the %s that were held and measured.", u, gpuHours(u.GPUHours)))
+		s = append(s, fmt.Sprintf("The GPU utilization was %s in the %s that were held and measured.", u, gpuHours(u.GPUHours)))
 	}
 	s.addReclaimable(total)
 	s.addSpot(total.Spot)

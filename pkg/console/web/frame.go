@@ -53,7 +53,7 @@ type frame struct {
 	Hidden overview.Hidden
 	// ObservesOnly is true if Spending is the only page.
 	ObservesOnly bool
-	// IsStatic is true for a page that has no Path, and therefore gets no updates.
+	// IsStatic is true for a page that gets no updates.
 	IsStatic bool
 	// Playground is nil in a real cluster.
 	Playground *Playground

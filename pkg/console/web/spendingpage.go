@@ -60,6 +60,9 @@ func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Ove
 }
 
 func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
+	if period := r.URL.Query().Get("period"); period != "" {
+		return s.viewPeriod(r, in, o, period)
+	}
 	return s.spendingFor(r, in, o)
 }
 
@@ -155,7 +158,7 @@ func (v spendingView) summary() element {
 		over = append(over[:maxNamed], fmt.Sprint("and ", len(over)-maxNamed, " more"))
 	}
 	about = append(about, g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))))
-	summary := banner("Spending", about, v.figures()...)
+	summary := banner("Spending", append(about, periodTabs("")), v.figures()...)
 	summary.children = append(summary.children, v.notes())
 	return summary
 }
@@ -242,7 +245,7 @@ func spendingBar(s usage.Spending, scale snapshot.Dollars, at place) g.Node {
 
 // categoryTexts describes the ledger's categories for people who have not read the documentation.
 var categoryTexts = [ledger.NumCategories]string{
-	ledger.Used:      "used by workloads",
+	ledger.Used:      "running workloads",
 	ledger.Idle:      "held but idle",
 	ledger.Booting:   "booting nodes",
 	ledger.ScaleDown: "empty nodes before scale-down",
