@@ -3,6 +3,9 @@ package manager
 import (
 	"context"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/client-go/rest"
+
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
@@ -35,4 +38,18 @@ func (r replica) addNodeClaimReader(cache *state.Cache) error {
 		}
 		return nil
 	}))
+}
+
+// readNodeClaimsOnce is for commands. A user who may not list NodeClaims gets a plan without them.
+func readNodeClaimsOnce(ctx context.Context, rc *rest.Config, cache *state.Cache) error {
+	c, err := NewClient(rc)
+	if err != nil {
+		return err
+	}
+	claims, err := karpenter.ReadNodeClaims(ctx, c)
+	if err != nil && !apierrors.IsForbidden(err) {
+		return err
+	}
+	cache.SetNodeClaims(claims)
+	return nil
 }

@@ -84,6 +84,9 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	if err := findAutoscaler(ctx, rc, cluster.cache); err != nil {
 		return err
 	}
+	if err := readNodeClaimsOnce(ctx, rc, cluster.cache); err != nil {
+		return err
+	}
 	if err := cluster.readLedger(ctx, config); err != nil {
 		return err
 	}
@@ -107,6 +110,7 @@ func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 		Autoscaler: c.cache.FoundAutoscaler(),
 		SavedState: c.cache.SavedState(now),
 		PastUsage:  c.pastUsage.Load(),
+		NodeClaims: c.cache.NodeClaims(),
 	}
 	known := map[types.UID]bool{} // Some kinds have two informers, so objects are deduplicated.
 	for _, store := range c.stores {

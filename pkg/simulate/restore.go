@@ -40,7 +40,7 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	for _, o := range s.Objects {
 		w.restore(o)
 	}
-	w.manager.books.inherited, w.manager.autoscaler = s.PastUsage, s.Autoscaler
+	w.manager.books.inherited, w.manager.autoscaler, w.manager.nodeClaims = s.PastUsage, s.Autoscaler, s.NodeClaims
 	w.startManager(s.SavedState)
 	// Until something changes, the manager sees exactly what the real cloud has listed.
 	w.manager.cache.SetGroups(s.observed(w))
@@ -69,6 +69,7 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 		Autoscaler: w.manager.autoscaler,
 		SavedState: w.manager.cache.SavedState(w.Now),
 		PastUsage:  w.manager.books.pastUsage(w.Now),
+		NodeClaims: w.manager.nodeClaims,
 	}
 	for _, o := range w.Objects.Objects() {
 		s.Objects = append(s.Objects, o)

@@ -13,9 +13,35 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
+
+// withoutSecrets returns a copy of the snapshot that can be shared. The saved state has hashes of some removed fields, so it gets the new
+// hashes. Otherwise, a restored manager would think that every failing workload has just been repaired.
+func (s *ClusterSnapshot) withoutSecrets() (*ClusterSnapshot, error) {
+	out := *s
+	out.Objects = nil
+	for _, o := range s.Objects {
+		out.Objects = append(out.Objects, withoutSecrets(o))
+	}
+	if !s.SavedState.HasDigests() {
+		return &out, nil
+	}
+	original, err := s.NewWorld(s.Config, nil)
+	if err != nil {
+		return nil, err
+	}
+	shared, err := out.NewWorld(s.Config, nil)
+	if err != nil {
+		return nil, err
+	}
+	out.SavedState = s.SavedState.WithDigests(original.Snapshot().Gangs, func(g *snapshot.Gang) (before, after string) {
+		return original.manager.cache.SpecDigest(g), shared.manager.cache.SpecDigest(g)
+	})
+	return &out, nil
+}
 
 // withoutSecrets returns a copy of an object without the fields in which users may put secrets: the environment, commands, Ray's runtime
 // environments, and annotations that capmgr does not read.

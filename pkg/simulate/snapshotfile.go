@@ -35,6 +35,8 @@ type ClusterSnapshot struct {
 	SavedState memory.Memory
 	// PastUsage is nil if the cluster has no ledger, or if the ledger could not be read.
 	PastUsage *snapshot.PastUsage
+	// NodeClaims has what Karpenter says about the ends of its nodes, by their names.
+	NodeClaims map[string]cloud.NodeClaim
 }
 
 // SnapshotKind is the value of the field kind in a snapshot file.
@@ -52,6 +54,8 @@ type snapshotFile struct {
 	SavedState memory.Memory       `json:"savedState,omitzero"`
 	PastUsage  *snapshot.PastUsage `json:"pastUsage,omitempty"`
 
+	NodeClaims map[string]cloud.NodeClaim `json:"nodeClaims,omitempty"`
+
 	// TiedNodeGroups has the field of that name for each queue, which the configuration does not encode. See scalingsOf.
 	TiedNodeGroups map[string][]string `json:"tiedNodeGroups,omitempty"`
 
@@ -67,6 +71,10 @@ type nodeGroupFile struct {
 
 // Write writes the snapshot as JSON, with one object per line. It leaves out the fields that may contain secrets.
 func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
+	s, err := s.withoutSecrets()
+	if err != nil {
+		return err
+	}
 	configuration, err := json.Marshal(s.Config)
 	if err != nil {
 		return fmt.Errorf("encode the configuration: %w", err)
@@ -80,6 +88,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		Autoscaler: s.Autoscaler,
 		SavedState: s.SavedState,
 		PastUsage:  s.PastUsage,
+		NodeClaims: s.NodeClaims,
 	}
 	file.TiedNodeGroups = map[string][]string{}
 	for queue, scaling := range scalingsOf(s.Config) {
@@ -102,7 +111,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 	fmt.Fprintf(buffered, "%s,\n \"objects\": [", bytes.TrimSuffix(text, []byte("\n}")))
 	separator := "\n"
 	for _, o := range s.Objects {
-		if text, err = encode(withoutSecrets(o), scheme); err != nil {
+		if text, err = encode(o, scheme); err != nil {
 			return err
 		}
 		fmt.Fprintf(buffered, "%s  %s", separator, text)
@@ -167,6 +176,7 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 	}
 	s := &ClusterSnapshot{
 		Time: file.Time, Version: file.Version, Autoscaler: file.Autoscaler, SavedState: file.SavedState, PastUsage: file.PastUsage,
+		NodeClaims: file.NodeClaims,
 	}
 	var err error
 	if s.Config, _, err = v1alpha1.ParseConfig(file.Config); err != nil {

@@ -23,6 +23,13 @@ func (c *nodeCache) SetNodeClaims(claims map[string]cloud.NodeClaim) {
 	})
 }
 
+// NodeClaims returns what SetNodeClaims has recorded. The caller must not modify it.
+func (c *nodeCache) NodeClaims() map[string]cloud.NodeClaim {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.nodeClaims
+}
+
 // setDrainDeadline treats the deadline of a drain like announced maintenance. Karpenter then deletes the pods that it has waited for, which
 // would fail a job. capmgr stops them earlier, so that the job is suspended and resumes.
 func (b *nodeBuilder) setDrainDeadline(n *snapshot.Node) {

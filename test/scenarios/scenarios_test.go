@@ -63,7 +63,9 @@ func TestScenarios(t *testing.T) {
 	for _, path := range paths {
 		t.Run(scenarioName(path), func(t *testing.T) {
 			t.Parallel()
-			seen := checkScenario(t, path).texts()
+			s := checkScenario(t, path)
+			seen := s.texts()
+			checkSnapshot(t, s)
 			mu.Lock()
 			defer mu.Unlock()
 			finished++

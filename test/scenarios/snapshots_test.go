@@ -1,0 +1,59 @@
+package scenarios
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate"
+	"github.com/capmgr/capmgr/pkg/util/kube"
+)
+
+var snapshotScheme = kube.NewScheme()
+
+// reportsActivity matches the events after which Ray heads or GPUs report to the manager. A snapshot cannot read these reports.
+var reportsActivity = regexp.MustCompile(`(?m)^(activity|install-agent|run-job)\b`)
+
+// checkSnapshot checks that a snapshot file leads to the same plan, word for word, as the manager that it was taken from.
+func checkSnapshot(t *testing.T, s *scenario) {
+	if reportsActivity.Match(s.files[eventsFile]) {
+		return
+	}
+	live, scheme := s.world.World, snapshotScheme
+	live.SetStartEstimates(nil) // The commands compute these from the snapshot.
+	// A file has whole seconds, like the API server. The simulation has finer times, so a timer that is just ending would differ.
+	live.Advance(live.Now.Add(400 * time.Millisecond))
+	live.Snapshot()
+	var file bytes.Buffer
+	if err := live.ClusterSnapshot().Write(&file, scheme); err != nil {
+		t.Fatal(err)
+	}
+	read, err := simulate.ReadSnapshot(&file, scheme)
+	if err != nil {
+		t.Fatal(err)
+	}
+	restored, err := read.NewWorld(read.Config, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(nextPlanOf(live), nextPlanOf(restored)); diff != "" {
+		t.Errorf("a snapshot gives another answer (-manager +snapshot):\n%s", diff)
+	}
+}
+
+// nextPlanOf prints a plan without the statuses of deleted workloads, whose names only a running manager remembers.
+func nextPlanOf(w *simulate.World) []string {
+	p := *w.Decide()
+	p.Statuses = slices.DeleteFunc(slices.Clone(p.Statuses), func(s *plan.Status) bool {
+		g := w.Decided().Gang(s.Gang.GangID())
+		return g != nil && g.Deleted
+	})
+	var text bytes.Buffer
+	plan.Fprint(&text, &p)
+	return lines(text.Bytes())
+}
