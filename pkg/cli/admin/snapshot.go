@@ -72,6 +72,9 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 		return nil, fmt.Errorf("read the snapshot: %w", err)
 	}
 	defer file.Close()
+	if err := checkExpandedSize(file, maxSnapshotSize); err != nil {
+		return nil, fmt.Errorf("snapshot %s: %w", name, err)
+	}
 	buffered := bufio.NewReader(input.Limit(file, maxSnapshotSize))
 	var in io.Reader = buffered
 	if magic, err := buffered.Peek(2); err == nil && string(magic) == "\x1f\x8b" {
@@ -89,4 +92,17 @@ func loadSnapshot(name string) (*simulate.ClusterSnapshot, error) {
 	}
 	addSkippedPrices(s)
 	return s, nil
+}
+
+// checkExpandedSize refuses a compressed file that is too large, before the decoder has needed several times the limit in memory. It leaves
+// pipes and all other errors to the decoder.
+func checkExpandedSize(file io.ReaderAt, limit input.MiB) error {
+	expanded, err := gzip.NewReader(io.NewSectionReader(file, 0, int64(limit)<<20))
+	if err == nil {
+		_, err = io.Copy(io.Discard, input.Limit(expanded, limit))
+	}
+	if tooLarge := (*input.TooLargeError)(nil); errors.As(err, &tooLarge) {
+		return tooLarge
+	}
+	return nil
 }
