@@ -33,7 +33,7 @@ func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *c
 	var target Target
 	var output string
 	cmd := &cobra.Command{
-		Use:   "explain (TYPE/NAME | TYPE NAME | TYPE/NAMESPACE/NAME)",
+		Use:   "explain (NAME | TYPE/NAME | TYPE NAME | TYPE/NAMESPACE/NAME)",
 		Short: "Show why a workload waits, and what happens next",
 		Long: `For a workload, explain prints why it waits, what happens next, what you can do, and which nodes were requested for it.
 It also warns about labels and annotations that capmgr ignores. With --verbose, it lists the nodes and node groups that
@@ -46,6 +46,8 @@ For a queue, it prints the GPUs in use, what it has spent of its monthly budget,
 set, and mistakes in the queue.
 
 For a node group, it prints the nodes, limits, price, boot time and launch failures. This needs access to the cloud.
+
+The type can be left out if only one workload has the name.
 
 Types: ` + strings.Join(kindNames(), ", "),
 		Example: `  capmgr explain raycluster/train
@@ -92,6 +94,15 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	}
 	if err := kube.CheckServer(rc); err != nil {
 		return err
+	}
+	if target.Kind == "" {
+		candidates, err := objectsNamed(cmd.Context(), c, flags.userNamespace(), target.Name)
+		if err != nil {
+			return err
+		}
+		if target, err = ResolveName(cmd, flags.userNamespace(), target.Name, candidates); err != nil {
+			return err
+		}
 	}
 	manager := managerIn(cmd.Flag("manager-namespace").Value.String(), c, rc)
 	manager.userNamespace = flags.userNamespace()

@@ -18,7 +18,7 @@ import (
 
 // Target is the object that the user wants explained.
 type Target struct {
-	// Kind is singular and lowercase. It includes the API group if the kind is not one of targetKinds.
+	// Kind is singular and lowercase. It includes the API group if the kind is not one of targetKinds. It is empty for a bare name.
 	Kind string
 	Name string
 	// Namespace is empty unless the argument had the form TYPE/NAMESPACE/NAME.
@@ -67,19 +67,21 @@ func findKind(text string) (targetKind, error) {
 		"API group, such as cronjob.batch", text, strings.Join(kindNames(), ", "))
 }
 
-// ParseTarget reads the arguments TYPE/NAME or TYPE NAME. It also accepts TYPE/NAMESPACE/NAME, which is how capmgr prints workloads.
+// ParseTarget reads the arguments NAME, TYPE/NAME or TYPE NAME. It also accepts TYPE/NAMESPACE/NAME, which is how capmgr prints workloads.
 func ParseTarget(args ...string) (Target, error) {
 	var t Target
 	parts := strings.Split(strings.Join(args, "/"), "/")
 	switch {
 	case slices.Contains(parts, ""):
+	case len(parts) == 1:
+		return Target{Name: parts[0]}, nil
 	case len(parts) == 2:
 		t.Name = parts[1]
 	case len(parts) == 3 && len(args) == 1:
 		t.Namespace, t.Name = parts[1], parts[2]
 	}
 	if t.Name == "" {
-		return Target{}, fmt.Errorf("explain takes TYPE/NAME, TYPE NAME or TYPE/NAMESPACE/NAME, such as raycluster/train; got %q",
+		return Target{}, fmt.Errorf("explain takes NAME, TYPE/NAME, TYPE NAME or TYPE/NAMESPACE/NAME, such as raycluster/train; got %q",
 			strings.Join(args, " "))
 	}
 	t.Kind = strings.ToLower(parts[0])

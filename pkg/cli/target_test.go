@@ -19,7 +19,7 @@ func TestParseTarget(t *testing.T) {
 			t.Errorf("%s: got %v, %v, want the kind %s", args, got, err, want)
 		}
 	}
-	for _, args := range []string{"", "train", "/train", "pod/", "pod/a pod/b", "pod a b", "daemonset/a", "pod//a", "queue/a/b"} {
+	for _, args := range []string{"", "/train", "pod/", "pod/a pod/b", "pod a b", "daemonset/a", "pod//a", "queue/a/b"} {
 		if got, err := ParseTarget(strings.Fields(args)...); err == nil {
 			t.Errorf("%q: got %v", args, got)
 		}

@@ -49,9 +49,24 @@ func addSnapshotFlag(explain *cobra.Command) {
 		}
 		s.Config = config
 		namespace := cmp.Or(cmd.Flag("namespace").Value.String(), "default")
+		if target.Kind == "" {
+			if target, err = cli.ResolveName(cmd, namespace, target.Name, objectsNamed(s, target.Name)); err != nil {
+				return err
+			}
+			namespace = target.Namespace
+		}
 		defer cli.Warn(cmd, mistakesInSnapshot(s, namespace, target)...)
 		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target)
 	}
+}
+
+func objectsNamed(s *simulate.ClusterSnapshot, name string) (all []cli.Candidate) {
+	for _, object := range s.Objects {
+		if o, is := object.(store.Object); is && o.GetName() == name {
+			all = append(all, cli.Candidate{Object: o, Kind: store.Kind(o)})
+		}
+	}
+	return all
 }
 
 // mistakesInSnapshot returns warnings about the labels, annotations and scheduler names of a workload.
