@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/utils/ptr"
@@ -19,6 +20,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/aws"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/state"
 )
 
@@ -47,6 +49,31 @@ func capacityWarnings(
 		warnings = append(warnings, f.Object+" "+f.Message+". "+f.Remedy)
 	}
 	return warnings
+}
+
+// warnAboutBudget is for a queue that is not sent to a cluster. It guesses the instance types as a simulation does.
+func (o queueOptions) warnAboutBudget(cmd *cobra.Command) {
+	config, err := cli.ConfigOf(cmd)
+	if err != nil {
+		return
+	}
+	assumption := "list prices"
+	if slices.ContainsFunc(config.NodeGroups, func(g v1alpha1.NodeGroup) bool { return g.IsWholeNodePool() }) {
+		assumption = "NodePools with g5 instances at list prices"
+	}
+	if config, err = simulate.ExpandNodePools(config, nil, nil); err != nil {
+		return
+	}
+	groups, err := simulate.GroupsOf(config, nil, nil)
+	if err != nil {
+		return
+	}
+	for k := range config.NodeGroups {
+		config.NodeGroups[k].InstanceType = groups[config.NodeGroups[k].Name].InstanceType
+	}
+	for _, f := range doctor.CheckOwnLimits(config, o.queue()) {
+		cli.Warn(cmd, fmt.Sprintf("%s %s. This assumes %s, unless hourlyPrice is set. Raise --max-hourly-cost or lower --gpus", f.Object, f.Message, assumption))
+	}
 }
 
 // warningTimeout limits how long a command waits for facts that it needs only for a warning.

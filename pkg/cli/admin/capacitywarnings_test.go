@@ -60,3 +60,16 @@ func TestEKSInitReadsOnlyTheNamedCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestBudgetWarningNeedsNoCluster(t *testing.T) {
+	newHome(t)
+	for budget, want := range map[string]string{"5": "pay for nodes with only 4", "9": ""} {
+		warnings, root := &strings.Builder{}, NewCommand()
+		root.SetArgs(strings.Fields("create queue a --dry-run --gpus 8 --max-hourly-cost " + budget + " --config " + tempFile(t, configWithNodePool)))
+		root.SetOut(io.Discard)
+		root.SetErr(warnings)
+		if err := root.ExecuteContext(t.Context()); err != nil || !strings.Contains(warnings.String(), want) || want == "" && warnings.Len() > 0 {
+			t.Errorf("with $%s, got %v and %q, want %q", budget, err, warnings, want)
+		}
+	}
+}

@@ -92,6 +92,7 @@ it. With --dry-run=client, the configuration is checked only if you pass --confi
 				}
 			}
 			if dryRun == "client" && cmd.Flags().Changed("config") {
+				o.warnAboutBudget(cmd)
 				o.warnAboutPurchases(cmd, nil)
 				o.warnAboutNamespaces(cmd)
 			}

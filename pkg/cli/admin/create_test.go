@@ -48,7 +48,7 @@ func TestCreateQueueWarnsIfItsBudgetBuysNothing(t *testing.T) {
 			"a limit of its own: kubectl annotate queues.scheduling.run.ai nlp capmgr.io/scaling='{maxGPUs: 8}'",
 		"nlp --max-hourly-cost 1" + kind: "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 1.00, but the cheapest " +
 			"node, from node group g5-xlarge, costs 1.006 dollars per hour",
-		"nlp --max-hourly-cost 1.006" + kind:                      "",
+		"nlp --max-hourly-cost 1.006" + kind:                      "pay for nodes with only 1",
 		"nlp --max-hourly-cost 0" + kind:                          "maxHourlyCost in the annotation capmgr.io/scaling of queue nlp is 0",
 		"nlp --max-monthly-cost 5000 --max-hourly-cost 20" + kind: "",
 		"team-a --max-monthly-cost 5000" + kind:                   "",

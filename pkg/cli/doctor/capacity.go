@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
@@ -24,6 +25,13 @@ func (d *Doctor) CheckCapacity(ctx context.Context, added ...*queuev2.Queue) []F
 	s := d.limitsOf(queues)
 	services, _ := d.runningServices(ctx)
 	return slices.Concat(d.unaffordableQuotas(ctx, s), d.quotasBeyondCluster(ctx, s), d.upgradesWithoutRoom(ctx, services, queues))
+}
+
+// CheckOwnLimits says if the limits in a Queue cannot pay for its quota. It needs no cluster, and uses list prices where the
+// configuration has none.
+func CheckOwnLimits(config *v1alpha1.Config, q *queuev2.Queue) []Finding {
+	d := &Doctor{Config: &v1alpha1.Config{NodeGroups: config.NodeGroups, Pricing: config.Pricing}}
+	return quotasBeyondLimits(d.limitsOf(map[string]*queuev2.Queue{q.Name: q}), d.nodeKindsOf(nil))
 }
 
 // readQueues returns an empty map after an error, and before the installation.

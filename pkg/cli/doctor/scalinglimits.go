@@ -60,8 +60,11 @@ func (d *Doctor) liftedDefaults() (findings []Finding) {
 }
 
 // unaffordableQuotas names the queues whose scaling limits cannot pay for their GPU quota, even on the cheapest nodes.
-func (d *Doctor) unaffordableQuotas(ctx context.Context, s *snapshot.Snapshot) (findings []Finding) {
-	kinds := d.gpuNodeKinds(ctx)
+func (d *Doctor) unaffordableQuotas(ctx context.Context, s *snapshot.Snapshot) []Finding {
+	return quotasBeyondLimits(s, d.gpuNodeKinds(ctx))
+}
+
+func quotasBeyondLimits(s *snapshot.Snapshot, kinds []nodeKind) (findings []Finding) {
 	if len(kinds) == 0 {
 		return nil
 	}
@@ -94,8 +97,12 @@ type nodeKind struct {
 }
 
 // gpuNodeKinds returns the node groups with GPUs, starting with the cheapest GPUs.
-func (d *Doctor) gpuNodeKinds(ctx context.Context) (kinds []nodeKind) {
+func (d *Doctor) gpuNodeKinds(ctx context.Context) []nodeKind {
 	observed, _ := d.observedGroups(ctx) // The checks of the providers report the error.
+	return d.nodeKindsOf(observed)
+}
+
+func (d *Doctor) nodeKindsOf(observed []observedGroup) (kinds []nodeKind) {
 	for k := range d.Config.NodeGroups {
 		g, seen := &d.Config.NodeGroups[k], cloud.NodeGroup{}
 		if at := slices.IndexFunc(observed, func(o observedGroup) bool { return o.config.Name == g.Name }); at >= 0 {
