@@ -24,7 +24,8 @@ annotations that capmgr would ignore.
 You need permission to create the workload and to connect to capmgr's pods: see docs/admin/teams.md#give-a-team-access-to-capmgr.
 
 With --filename, the exit status is 0 if the workload would run at once, 1 if it would start later, 2 if it is not known
-when or whether it would start, and 255 after an error.`,
+when or whether it would start, and 255 after an error.
+A Ray head without any of its requested workers does not count as running.`,
 		Example: `  capmgr plan -f job.yaml`,
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -64,7 +65,7 @@ func PrintTrial(out io.Writer, t *trial.Trial, output string) error {
 	switch {
 	case t.RunsNow:
 		return nil
-	case !t.Start.IsZero():
+	case !t.Start.IsZero() && !t.GetsNoWorkers():
 		return ExitCode(1)
 	}
 	return ExitCode(2)

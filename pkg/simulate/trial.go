@@ -176,6 +176,9 @@ func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*tr
 	}
 	if t.started() {
 		t.finish()
+		if err := t.followWorkers(ctx); err != nil {
+			return nil, err
+		}
 	} else if ctx.Err() != nil || !w.Now.Before(t.forecast.limit) {
 		t.out.LookedUntil = w.Now
 	}
@@ -194,9 +197,12 @@ type observed struct {
 	out      *trial.Trial
 
 	needsAutoscaler bool
+	// statuses come from the last plan.
+	statuses []*plan.Status
 }
 
 func (t *observed) applied(p *plan.Plan) {
+	t.statuses = p.Statuses
 	if t.out.Workloads == nil {
 		for _, s := range p.Statuses {
 			if t.gangs[s.Gang.GangID()] {
@@ -298,11 +304,21 @@ func (t *observed) finish() {
 	}
 	t.out.RunsNow = t.out.Start.Equal(t.began)
 	s := t.forecast.World.Snapshot()
+	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
+		if g := s.Gang(id); g != nil {
+			t.addShortStart(g)
+		}
+	}
+	t.setCost(s)
+}
+
+// setCost sets what the gangs cost with the pods that they have now.
+func (t *observed) setCost(s *snapshot.Snapshot) {
+	t.out.HourlyCost = 0
 	var total snapshot.Dollars
 	isDeclared, tariff, commitments := true, billing.NewTariff(s), limits.NewCommitments(s, nil)
 	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
 		if g := s.Gang(id); g != nil {
-			t.addShortStart(g)
 			for _, p := range g.Members {
 				t.out.HourlyCost += v1alpha1.Dollars(tariff.HourlyCharge(p))
 			}

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,6 +26,8 @@ type Trial struct {
 
 	// Warnings are about labels, annotations and pods that capmgr would ignore.
 	Warnings []string `json:"warnings,omitempty"`
+	// Assumptions says what was assumed about a cluster that is known only from files.
+	Assumptions []string `json:"assumptions,omitempty"`
 
 	// RunsNow is true if it starts at once, on free capacity.
 	RunsNow bool `json:"runsNow"`
@@ -38,6 +41,8 @@ type Trial struct {
 
 	// ShortStarts has the Ray workloads that would start with fewer workers than their replicas.
 	ShortStarts []ShortStart `json:"shortStarts,omitempty"`
+	// Workers follows the Ray workloads that lack workers at their start. The costs include the workers that come later.
+	Workers []Workers `json:"workers,omitempty"`
 
 	// Stops has the workloads that would lose pods to it, and Launches the nodes that would be bought for it.
 	Stops    []Stopped  `json:"stops,omitempty"`
@@ -113,6 +118,9 @@ func (t *Trial) Render(r *plan.Reader) {
 			r.AddQueue(w.Queue)
 			w.Message, w.Advice = w.Message.For(r), w.Advice.For(r)
 		}
+		for k := range t.Workers {
+			t.Workers[k].Status = t.Workers[k].Status.For(r)
+		}
 		for k := range t.Stops {
 			t.Stops[k].Workload = t.Stops[k].Workload.For(r)
 		}
@@ -137,6 +145,9 @@ func (t *Trial) Fprint(out io.Writer) {
 	for _, s := range t.ShortStarts {
 		line("Starts", "%s with only %d of %d workers", s.Workload, s.Workers, s.DesiredWorkers)
 	}
+	for _, w := range t.Workers {
+		line("Workers", "%s", t.workersText(w))
+	}
 	for _, s := range t.Stops {
 		if s.Whole {
 			line("Stops", "%s", s.Workload)
@@ -147,7 +158,7 @@ func (t *Trial) Fprint(out io.Writer) {
 	if len(t.Launches) > 0 {
 		line("Launches", "%s", t.launchesText())
 	}
-	if !t.Start.IsZero() {
+	if !t.Start.IsZero() && (t.HourlyCost > 0 || !t.GetsNoWorkers()) {
 		line("Costs", "%s/h while it runs, its part of the nodes that it uses", snapshot.Dollars(t.HourlyCost))
 	}
 	if t.TotalCost > 0 {
@@ -158,6 +169,9 @@ func (t *Trial) Fprint(out io.Writer) {
 	}
 	for _, warning := range t.Warnings {
 		line("Warning", "%s", warning)
+	}
+	for _, assumption := range t.Assumptions {
+		line("Assumes", "%s", assumption)
 	}
 	for _, object := range t.LeftOut {
 		line("Left out", "%s", object)
@@ -176,6 +190,8 @@ func (t *Trial) launchesText() string {
 func (t *Trial) startText() string {
 	wait := Duration(t.Start.Sub(t.Time))
 	switch {
+	case slices.ContainsFunc(t.Workers, func(w Workers) bool { return w.AtStart == 0 }):
+		return t.headFirstText()
 	case t.RunsNow:
 		return "It would run at once."
 	case !t.UnknownEnd.IsZero():
