@@ -22,16 +22,26 @@ type Workloads struct {
 }
 
 // ReadWorkloads reads the files that the flags of the plan command name.
-func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
+func ReadWorkloads(cmd *cobra.Command) (Workloads, error) {
+	objects, err := ReadFiles(cmd)
+	if err != nil {
+		return Workloads{}, err
+	}
+	return WorkloadsAmong(cmd, objects)
+}
+
+// ReadFiles returns all objects in the files that the flags of the plan command name.
+func ReadFiles(cmd *cobra.Command) ([]*unstructured.Unstructured, error) {
 	paths, _ := cmd.Flags().GetStringArray("filename") // NewPlanCommand defines both flags.
 	recursive, _ := cmd.Flags().GetBool("recursive")
 	if len(paths) == 0 {
-		return w, errors.New("pass the file of a workload with --filename")
+		return nil, errors.New("pass the file of a workload with --filename")
 	}
-	objects, err := manifest.ReadObjects(cmd.InOrStdin(), paths, recursive)
-	if err != nil {
-		return w, err
-	}
+	return manifest.ReadObjects(cmd.InOrStdin(), paths, recursive)
+}
+
+// WorkloadsAmong picks the workloads from the result of ReadFiles.
+func WorkloadsAmong(cmd *cobra.Command, objects []*unstructured.Unstructured) (w Workloads, _ error) {
 	for _, u := range objects {
 		if u.GroupVersionKind().GroupKind() == kinds.TrainJob {
 			set, err := kinds.JobSetOf(u, objects)
@@ -45,6 +55,8 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 		switch {
 		case groupKindOf(u) == "Queue.scheduling.run.ai":
 			w.LeftOut = append(w.LeftOut, manifest.NameOf(u)+" (only the queues of the cluster count, so apply it first)")
+		case groupKindOf(u) == "NodePool.karpenter.sh":
+			w.LeftOut = append(w.LeftOut, manifest.NameOf(u)+" (to try it, run capmgr plan --no-cluster)")
 		case !manifest.CanSimulate(u) && !manifest.HasNoGoType(u):
 			w.LeftOut = append(w.LeftOut, manifest.NameOf(u))
 		case len(selector) > 0:
@@ -58,6 +70,7 @@ func ReadWorkloads(cmd *cobra.Command) (w Workloads, err error) {
 		}
 	}
 	if len(w.Manifests) == 0 {
+		paths, _ := cmd.Flags().GetStringArray("filename")
 		return w, fmt.Errorf("there is no workload to simulate in %s, only %s",
 			strings.Join(paths, ", "), strings.Join(w.LeftOut, ", "))
 	}

@@ -42,6 +42,7 @@ var rules = []struct {
 	{"", `(aws|deploy/eks/(eksctl|role)\.sh) `, Moto, ""},
 	{"", `(export AWS_REGION=.*|eksctl) `, Nowhere, "needs an AWS account"},
 	{"", `terraform `, Nowhere, "needs an AWS account; make verify-terraform checks the module"},
+	{"", `sacct `, Nowhere, "needs a Slurm cluster"},
 	{"", `skopeo `, Nowhere, "needs a registry"},
 	{"", `helm (repo add|install nvdp|(install|upgrade) kuberay-operator) `, Nowhere, "needs the Internet"},
 	{"", `helm upgrade .*observability`, Nowhere, "needs the Prometheus Operator; make verify-alerts checks the files"},

@@ -8,6 +8,7 @@ import (
 	"io"
 
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/client-go/rest"
 	ctrl "sigs.k8s.io/controller-runtime"
 
@@ -42,17 +43,28 @@ Without --filename, it prints what capmgr would do next in the cluster, and why 
 what would change with another configuration. Both need the permissions of an administrator. With --snapshot, it reads
 a file from capmgr snapshot and needs no cluster.
 
+With --no-cluster, or if there is no kubeconfig, it tries the workloads on an empty cluster with the NodePools, node classes
+and Queues that are among the files.
+
 Without --filename, the exit status is 0 if there is nothing to do, 1 if the plan has steps, and 255 after an error.`
 	cmd.Example += `
+  capmgr plan --no-cluster -f nodepool.yaml -f job.yaml
   capmgr plan --config new.yaml
   capmgr plan --snapshot cluster.json.gz --config new.yaml`
 	f := cmd.Flags()
 	f.StringVar(&o.config, "config", "", "configuration file (default: the configuration of the manager or in the snapshot)")
 	f.StringVar(&o.snapshot, "snapshot", "", "read the cluster and the cloud from this file of capmgr snapshot")
+	noCluster := f.Bool("no-cluster", false, "simulate an empty cluster with the NodePools that are among the files")
 	askManager := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		text := func(flag string) string { return f.Lookup(flag).Value.String() }
 		o.namespace, o.output = text("namespace"), text("output")
+		if *noCluster {
+			return o.tryFiles(cmd, errors.New("--no-cluster needs a NodePool of Karpenter: pass its file with another --filename"))
+		}
+		if err := missingCluster(cmd); err != nil && o.snapshot == "" && f.Changed("filename") {
+			return o.tryFiles(cmd, err)
+		}
 		if o.config == "" && o.snapshot == "" && f.Changed("filename") {
 			return askManager(cmd, args)
 		}
@@ -111,25 +123,35 @@ func estimateStarts(
 
 // try prints what would happen to a new workload.
 func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloads) error {
-	objects, err := manifest.DecodeWorkloads(bytes.NewReader(workloads.Manifests), manager.Scheme())
+	objects, err := o.decode(workloads)
 	if err != nil {
 		return err
 	}
-	manifest.SetNamespace(objects, cmp.Or(o.namespace, "default"))
 	s, loaded, err := o.read(ctx)
 	if err != nil {
 		return err
 	}
 	o.warnOfAbandoned(ctx, terminal.Stderr, s, loaded)
-	terminal.SetProgress("Simulating...")
-	limited, cancel := context.WithTimeout(ctx, trial.Timeout)
-	defer cancel()
-	t, err := s.Try(limited, loaded, objects)
-	if err = cmp.Or(ctx.Err(), err); err != nil { // After Ctrl-C, the result would wrongly say that the workload does not start.
+	t, err := runTrial(ctx, s, loaded, objects)
+	if err != nil {
 		return err
 	}
 	t.LeftOut = append(t.LeftOut, workloads.LeftOut...)
 	return cli.PrintTrial(out, t, o.output)
+}
+
+func (o localPlan) decode(workloads cli.Workloads) ([]runtime.Object, error) {
+	objects, err := manifest.DecodeWorkloads(bytes.NewReader(workloads.Manifests), manager.Scheme())
+	manifest.SetNamespace(objects, cmp.Or(o.namespace, "default"))
+	return objects, err
+}
+
+func runTrial(ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config, objects []runtime.Object) (*trial.Trial, error) {
+	terminal.SetProgress("Simulating...")
+	limited, cancel := context.WithTimeout(ctx, trial.Timeout)
+	defer cancel()
+	t, err := s.Try(limited, config, objects)
+	return t, cmp.Or(ctx.Err(), err) // After Ctrl-C, the result would wrongly say that the workload does not start.
 }
 
 const readingCluster = "Reading the cluster and the cloud..."
