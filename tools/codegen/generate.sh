@@ -30,6 +30,7 @@ cd "$root"
 
 "$generators/docgen" .
 go run ./tools/keys >deploy/chart/files/keys.json
+go run ./tools/conformance >docs/reference/conformance.md
 
 "$here/../build.sh" helm >/dev/null
 {

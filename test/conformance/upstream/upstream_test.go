@@ -23,6 +23,8 @@ var (
 
 // suite is the content of suite.yaml. Tests are named by the patterns of Ginkgo or of go test.
 type suite struct {
+	Title     string      `json:"title"` // Title and Covers are for tools/conformance.
+	Covers    string      `json:"covers"`
 	Module    string      `json:"module"`
 	Directory string      `json:"directory"` // Directory is relative to the module.
 	Files     []string    `json:"files"`     // Files are patterns in that directory.

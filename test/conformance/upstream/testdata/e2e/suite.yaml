@@ -1,3 +1,5 @@
+title: Kubernetes, end-to-end
+covers: "`test/e2e/scheduling`: predicates, priorities, zones, preemption and gangs"
 module: k8s.io/kubernetes
 ginkgo: true
 args: [-provider=skeleton, -num-nodes=4]
@@ -10,12 +12,12 @@ short:
 - WorkloadAwarePreemption
 excluded:
 - needs: only the API server
-  reason: They test its validation and defaults.
+  reason: They test validation and defaults.
   tests: ['\] LimitRange', '\] Workload ']
-- rule: A gang is whole or absent.
+- rule: A gang runs with its whole minimum or not at all.
   reason: They want one pod evicted from a gang at its minimum.
   tests: [should preempt partial group with Single disruption mode]
-- rule: The gang that victims leave for has a proven place.
+- rule: Capacity that is freed for a gang is kept for that gang.
   reason: >-
     It wants the capacity that was vacated for some pods given to later ones, while a kubelet runs the preStop hooks of
     the victims.

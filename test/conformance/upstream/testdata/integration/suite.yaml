@@ -1,3 +1,5 @@
+title: Kubernetes, integration
+covers: "The selected files of `test/integration`: filters, gangs, preemption, volumes, and five tests of DRA"
 module: k8s.io/kubernetes
 directory: test/integration
 files:
@@ -19,14 +21,14 @@ short: [/Filter$, /^Preemption$, /PodGroupSchedulingWith, /VolumeBinding$, /DRA/
 parts:
 - {name: volumes, tests: [/Volume, /^Capacity$, /RescheduleProvisioning, /^DRA$]}
 excluded:
-- rule: One decision, with one fit check and one order of gangs.
+- rule: There is one scheduling algorithm, without plugins.
   reason: They repeat a test that runs, with other feature gates of kube-scheduler.
   tests:
   - /InterPodAffinity$//FastPath=false
   - /NamespaceSelector//fastPathEnabled=false
   - /PodGroupScheduling$/TopologyAwareWorkloadScheduling_enabled:_true
   - /^Preemption$/(preemption_enabled:_false|calls_enabled:_true|AfterBinding:_true)
-- rule: One decision, with one fit check and one order of gangs.
+- rule: There is one scheduling algorithm, without plugins.
   reason: They add plugins to kube-scheduler, or run its scheduling cycles one by one.
   tests:
   - /^Preemption$/with_.*[fF]ilter
@@ -40,6 +42,6 @@ excluded:
   - /NodeDeclaredFeaturesFilter/not_schedulable_on_node_without_features
   - /PodAffinityMatchLabelKeyEnablement
   - /^Preemption$/CPG
-- rule: Say why, and when.
+- rule: A status has its own wording, with the cause and the expected start.
   reason: It compares a message with that of kube-scheduler.
   tests: [/PVAffinityConflict]

@@ -1,3 +1,5 @@
+title: KAI Scheduler, end-to-end
+covers: "The selected folders of `test/e2e/suites`: allocation, gangs, topology, shared GPUs, preemption, reclaim, consolidation, and workloads of Kubernetes and Ray"
 module: github.com/kai-scheduler/KAI-scheduler
 directory: test/e2e
 ginkgo: true
@@ -33,7 +35,7 @@ parts:
 - {name: workloads, tests: [^Ray integration, ^K8S Native], kubeRay: true}
 - {name: evictions, tests: [^Reclaim, "[Pp]reempt(ion)? (with|Distributed)", ^Priority Preemption]}
 excluded:
-- rule: One decision, with one fit check and one order of gangs.
+- rule: There is one scheduling algorithm, without plugins.
   reason: They configure other plugins, shards or actions of KAI Scheduler.
   tests: [Placement strategy Spreading, Restrict node scheduling, Hierarchy level fairness]
 - rule: A gang is found from its top owner.
@@ -44,12 +46,12 @@ excluded:
   - should allocate job in single level queue
   - Preemptability-Priority Separation
   - should not run an elastic RayJob if not all subgroups are satisfied
-- rule: Say why, and when.
+- rule: A status has its own wording, with the cause and the expected start.
   reason: It expects the reason and the text of an event of KAI Scheduler.
   tests: [fraction pod cannot allocate]
 - needs: the binder of KAI Scheduler
   reason: It counts the ConfigMaps in which the binder names shared GPUs. capmgr uses an annotation.
   tests: [Doesn't leak config maps]
 - needs: the CSI driver of OpenEBS
-  reason: They read its capacities. The test Capacity of the integration suite has the same subject.
+  reason: They read storage capacities. The test Capacity of the integration suite has the same subject.
   tests: [CSI storageclass]
