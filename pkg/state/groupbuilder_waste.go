@@ -108,7 +108,7 @@ func (b *groupBuilder) wasteOf(r *v1alpha1.CapacityRequest) (all []snapshot.Fail
 		switch {
 		case isPartlyFilled(r):
 			f.Partial = partialLaunch(r, n.NodeGroup)
-			isToBlame = f.Partial.Launched > 0 && b.keptInstances(r, n.NodeGroup, "") == 0
+			isToBlame = b.keptInstances(r, n.NodeGroup, "") < f.Partial.Launched
 		case c.Reason != v1alpha1.ReasonNodeDidNotFit:
 			f.TimedOut = true
 			isToBlame = c.Reason != v1alpha1.ReasonProvisionTimeout || !slices.Contains(b.memory.BootedLaunches[requestKey(r).String()], n.NodeGroup)

@@ -22,7 +22,7 @@ const LongestWastePause = 24 * time.Hour
 // Pause returns how long the node group is not tried for the pods after Last.
 func (f FailedPodSet) Pause() time.Duration {
 	pause := 5 * time.Minute
-	if f.Partial != nil { // The first retry comes as soon as after any other shortage.
+	if f.Partial != nil && f.Count <= 1 { // The first retry comes as soon as after any other shortage.
 		pause = 3 * time.Minute
 	}
 	for k := 1; k < f.Count; k++ {
