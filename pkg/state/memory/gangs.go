@@ -125,7 +125,6 @@ func (m *Memory) editGang(id snapshot.GangID, apply func(*Gang)) {
 	r := m.allGangs[id]
 	if r == nil {
 		// Most pending gangs have nothing to remember, so a record is allocated only when it gets some content.
-		m.scratch = Gang{}
 		r = &m.scratch
 	}
 	before := r.withoutWaits()
@@ -135,6 +134,7 @@ func (m *Memory) editGang(id snapshot.GangID, apply func(*Gang)) {
 			return
 		}
 		r = new(m.scratch)
+		m.scratch = Gang{}
 		m.allGangs[id] = r
 	}
 	switch {
