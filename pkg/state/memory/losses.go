@@ -170,7 +170,8 @@ func (m *Memory) lossOf(g *snapshot.Gang) *Loss {
 // addLostPods adds pods that a gang of a snapshot has lost to the record of its workload.
 func (m *Memory) addLostPods(s *snapshot.Snapshot, g *snapshot.Gang, now time.Time, pods []snapshot.LostPod) *Loss {
 	l := m.lossOf(g)
-	m.isUrgent = m.isUrgent || !g.IsSinglePod() // Single pods come and go too often, and Working describes them well enough.
+	// If a whole gang stops, the next leader could not tell on which nodes it ran.
+	m.isUrgent = m.isUrgent || (len(pods) > 1 && len(pods) == len(g.Members))
 	if len(l.Pods) == 0 || !l.AwaitedMove {
 		l.Admission, l.AwaitedMove = admissionIn(s, g)
 	}
