@@ -46,7 +46,7 @@ func (s *Starts) startsOnCredit(a placement.Arrival) bool {
 
 // BuysOnCredit reports whether a credit pays for a new node for a pod, as far as the limits are not firm.
 func (s *Starts) BuysOnCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGroup) bool {
-	credits := s.creditsOf(g, s.decision.Loss(g).Only(s.leavesNoEmptyNode), pod, in)
+	credits := s.creditsOf(g, s.withoutEmptyNodes(s.decision.Loss(g)), pod, in)
 	if len(credits) == 0 {
 		return false
 	}
@@ -54,11 +54,20 @@ func (s *Starts) BuysOnCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.Node
 	return s.isCovered(g.Queue, in.Name, amountOfNodes(in, 1), exceeded, credits)
 }
 
-// leavesNoEmptyNode reports whether the credit of a lost pod may buy a node. A healthy node that it has left empty has to be used again or
-// terminated first, or the queue would pay for both.
-func (s *Starts) leavesNoEmptyNode(p snapshot.LostPod) bool {
-	n := s.snapshot.Node(p.Node)
-	return n == nil || p.WithNode || !n.Usable || len(stayingPods(n)) > 0
+// withoutEmptyNodes returns the part of a loss whose credit may buy a node. A healthy node that the loss leaves empty has to be used again
+// or terminated first, or the queue would pay for both. The pods of a deleted owner are lost before they begin to terminate.
+func (s *Starts) withoutEmptyNodes(loss snapshot.Loss) snapshot.Loss {
+	isLost := func(p *snapshot.Pod) bool {
+		return slices.ContainsFunc(loss.Pods, func(lost snapshot.LostPod) bool { return lost.UID == p.UID })
+	}
+	return loss.Only(func(p snapshot.LostPod) bool {
+		n := s.snapshot.Node(p.Node)
+		if n == nil || p.WithNode || !n.Usable {
+			return true
+		}
+		staying := stayingPods(n)
+		return len(staying) > 0 && !slices.ContainsFunc(staying, isLost)
+	})
 }
 
 // TakeOnCredit is like Take for one node that a credit of a gang pays for. Only a firm limit refuses it.
