@@ -92,7 +92,7 @@ func (p *Purchase) pausePartialOffers() {
 		case p.Snapshot.Now.Sub(round) >= snapshot.LaunchRound:
 			delivered, o.maxPurchase = o.Group, b.Partial.Launched
 		case turn >= 0:
-			delivered = limitedTo(o.Group, o.Group.LaunchFailures[turn].Launched)
+			delivered = limitedTo(o.Group, o.Group.LaunchFailures[turn].Launched-o.Group.LaunchFailures[turn].Kept)
 		default:
 			continue
 		}
@@ -116,10 +116,11 @@ func nextCanary(o *snapshot.Outage) time.Time {
 }
 
 // BuyCanary returns the step that buys one node for a pod that waits for the end of an outage, if that is due. Each suitable node group
-// gets one turn at once. After that, the cheap ones take turns, and the others are tried once a day.
+// gets one turn at once. After that, the cheap groups with the same image take turns, and the others are tried once a day.
 func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	offers := slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool {
-		return o.Group.Outage == nil || o.Unavailable != Available || !p.suits(pod, &o)
+		isAwaited := func(other Offer) bool { return other.Group.Outage == o.Group.Outage && p.suits(pod, &other) }
+		return o.Group.Outage == nil || o.Unavailable != Available || !slices.ContainsFunc(p.offers, isAwaited)
 	})
 	if len(offers) == 0 || slices.ContainsFunc(p.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary }) {
 		return nil
@@ -131,7 +132,11 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	failedAt := func(o Offer) time.Time { return o.Group.Outage.ByGroup[o.Group.Name] }
 	slices.SortStableFunc(offers, func(a, b Offer) int { return failedAt(a).Compare(failedAt(b)) })
 	for _, o := range offers {
-		hasTurn := !isMuchMore(o.Group.Price, least) || now.Sub(failedAt(o)) >= snapshot.LongestWastePause
+		isCheap := !isMuchMore(o.Group.Price, least)
+		if !isCheap && !p.suits(pod, &o) {
+			continue
+		}
+		hasTurn := isCheap || now.Sub(failedAt(o)) >= snapshot.LongestWastePause
 		isDue := failedAt(o).IsZero() || (hasTurn && !now.Before(nextCanary(o.Group.Outage)))
 		if isDue && w.take(p.queues, o, 1) == 1 {
 			w.purchase(refOfGroup(o.Group), "", o, 1)
