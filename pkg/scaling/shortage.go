@@ -93,9 +93,14 @@ func (p *Purchase) shortageOn(pods []*snapshot.Pod, dearest *Offer, nodes []*Off
 		}
 		count := nodesFor(pods, o)
 		usual, hasRoom := o.Group.Price*snapshot.Dollars(count), p.Limits.Nodes(o.Group.Name)+count <= o.Group.Max
-		if hasRoom && isMuchMore(price, usual) && (found == nil || usual < found.Usual) {
-			found = &Shortage{Pod: pods[0], SoldOut: o, OnSale: dearest, Usual: usual, Price: price}
-			found.Until = p.endOfWait(found)
+		if !hasRoom || !isMuchMore(price, usual) {
+			continue
+		}
+		s := &Shortage{Pod: pods[0], SoldOut: o, OnSale: dearest, Usual: usual, Price: price}
+		s.Until = p.endOfWait(s)
+		isOver := func(s *Shortage) bool { return !p.Snapshot.Now.Before(s.Until) }
+		if found == nil || isOver(found) || (!isOver(s) && usual < found.Usual) {
+			found = s
 		}
 	}
 	return found

@@ -55,13 +55,21 @@ func (ru *rules) waitsByChoice(item *queue.Item) bool {
 // mayMoveLater predicts whether a renewal could move an item's pods to cheaper nodes.
 func (ru *rules) mayMoveLater(item *queue.Item) bool {
 	g, p := item.Gang, item.Pods[0]
+	allowsMoves := func(in *snapshot.NodeGroup) bool {
+		suits := in.Template != nil && ru.nodes.Suits(p, in.Template)
+		return suits && (in.Disruption == nil || in.Disruption.ExpensiveJob > 0)
+	}
 	switch {
+	case !slices.ContainsFunc(ru.snapshot.NodeGroups, allowsMoves):
+		return false
 	case ru.snapshot.Scheduling.KeepsOutdatedNodes || p.IsPinned || g.Ray.Program.Serve.IgnoresDrains:
 		return false
 	case g.StaysUp && g.Kind == "RayCluster":
 		return slices.ContainsFunc(slices.Concat(item.Pods, g.Members), func(o *snapshot.Pod) bool { return o != p && o.Group == p.Group })
 	case g.StaysUp:
-		return slices.ContainsFunc(ru.ordered, func(o *gang.Info) bool { return o != g && serviceOf(o) == serviceOf(g) })
+		return slices.ContainsFunc(ru.ordered, func(o *gang.Info) bool {
+			return o != g && serviceOf(o) == serviceOf(g) && o.Revision() == g.Revision()
+		})
 	case g.NonPreemptible || g.FailsIfStopped():
 		return false
 	}
