@@ -104,7 +104,8 @@ func (c *EmptyCluster) Add(template *snapshot.Pod, pods int) bool {
 }
 
 func (c *EmptyCluster) hasRoom(n emptiedNode, p *snapshot.Pod) bool {
-	return p.RequestOn(n.node).FitsIn(n.free) && c.model.Suits(p, n.node)
+	mayReturn := n.node.Cordoned && n.node.Interruption == "" // A cordon hides whether the node suits the pod.
+	return p.RequestOn(n.node).FitsIn(n.free) && (mayReturn || c.model.Suits(p, n.node))
 }
 
 func (c *EmptyCluster) addNodeFor(p *snapshot.Pod) bool {
