@@ -122,7 +122,8 @@ func MayLast(reason plan.Reason) bool {
 // IsInTransit reports whether a gang is in a state that should pass within minutes. A grace period, an earlier stage and a scheduling gate
 // may all take longer on purpose.
 func IsInTransit(g *snapshot.Gang, status *plan.Status, now time.Time) bool {
-	if MayLast(status.Reason) || IsStoppedOnPurpose(g) || g.Ray.SuspensionUndoneBy != "" {
+	mayLast := MayLast(status.Reason) && !status.Obstacle.NeedsUnusableNode
+	if mayLast || IsStoppedOnPurpose(g) || g.Ray.SuspensionUndoneBy != "" {
 		return false
 	}
 	awaitsVictims := status.Reason == plan.WaitingForPreemption && status.ETA.After(now)

@@ -142,6 +142,8 @@ type Obstacle struct {
 	RefusedNodeGroup string
 	// FailedAutoscaler names the cluster's own autoscaler if the gang has waited for its nodes in vain.
 	FailedAutoscaler string
+	// NeedsUnusableNode is true if a pod suits only nodes that are cordoned or not ready, and no others can be bought.
+	NeedsUnusableNode bool
 	// ToGrowth is why a running gang will not get the other pods that it asks for until somebody acts. A limit does not count.
 	ToGrowth Reason
 	// ToRecovery is why a running gang could not get a lost pod back.

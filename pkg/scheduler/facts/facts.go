@@ -121,6 +121,9 @@ func (r *Result) AwaitsRetry() bool {
 // Obstacle returns what keeps the pods waiting, as far as programs need to know it.
 func (r *Result) Obstacle() plan.Obstacle {
 	o := plan.Obstacle{NeedsAction: r.needsAction()}
+	if lacksNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.PurchasesDisabled; lacksNodes && r.WaitsForCapacity() {
+		o.NeedsUnusableNode = r.Nodes.Obstacles[0].Kind == placement.Unusable
+	}
 	if u := r.Unavailable; u != nil && u.Limit != nil {
 		o.ScalingLimit, o.IsBesideEmptyNodes = u.Limit.ID(), r.Nodes.WithheldNodes() > 0
 	}

@@ -69,6 +69,9 @@ func (o *Outcome) ObstacleToGrowth() plan.Reason {
 
 func (r *Result) keepsFromGrowing() bool {
 	isOpportunistic := r.Item != nil && r.Item.Unit != nil && r.Item.Unit.Opportunistic
+	if l := r.Limit; l != nil && l.Requested > l.Allowed { // Not even one such worker could ever run.
+		return !isOpportunistic
+	}
 	isLimited := r.Limit != nil || r.OverBudget != nil || r.Reason == plan.ScalingLimitReached || r.Reason == plan.BudgetExceeded
 	return r.Reason != "" && !r.Provisional && !isOpportunistic && !isLimited && r.needsAction()
 }

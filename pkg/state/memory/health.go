@@ -200,7 +200,7 @@ func (h *Health) setFailure(c *Checkup, found *findings) {
 func (m *Memory) recordTransits(p *plan.Plan, decided func(snapshot.GangID) *snapshot.Gang) {
 	inTransit := map[snapshot.GangID]time.Time{}
 	for _, status := range p.Statuses {
-		if health.MayLast(status.Reason) { // This saves looking up nearly all gangs.
+		if health.MayLast(status.Reason) && !status.Obstacle.NeedsUnusableNode { // This saves looking up nearly all gangs.
 			continue
 		}
 		if g := decided(status.Gang.GangID()); g != nil && health.IsInTransit(g, status, p.Now) {
