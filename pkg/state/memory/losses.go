@@ -50,7 +50,7 @@ const (
 // AddLosses records what has happened since the previous snapshot, which may be nil. intentOf takes the UID of an owner.
 func (m *Memory) AddLosses(s, previous *snapshot.Snapshot, intentOf func(uid string) Intent) {
 	if previous == nil {
-		m.takeOverLosses(s)
+		m.takeOverLosses(s, intentOf)
 	} else {
 		m.expireLosses(previous, s.Now) // A pod that is new in this snapshot must not renew a loss that has ended.
 		m.observeLosses(s, previous, intentOf)

@@ -36,7 +36,7 @@ func WorkingIn(s *snapshot.Snapshot) (all map[string]Working) {
 }
 
 // takeOverLosses catches up with what has happened since the last leader saved its state.
-func (m *Memory) takeOverLosses(s *snapshot.Snapshot) {
+func (m *Memory) takeOverLosses(s *snapshot.Snapshot, intentOf func(string) Intent) {
 	m.readFormerLosses(s)
 	for workload, gangs := range m.gangsWithLosses(s, func(*Loss) bool { return true }) {
 		l := m.Losses[workload]
@@ -49,7 +49,10 @@ func (m *Memory) takeOverLosses(s *snapshot.Snapshot) {
 	for _, g := range s.Gangs {
 		before := m.Working[g.ReplacedBy()]
 		gone := before.Pods - found[g.ReplacedBy()]
-		if gone <= 0 || g.PreemptedFor != "" || hasStopped(g) || !missesPods(g) {
+		if gone <= 0 || !missesPods(g) {
+			continue
+		}
+		if isOrphan := g.IsSinglePod() && intentOf(g.ReplacedBy()) == UnknownOwner; isOrphan || hasStopped(g) || g.PreemptedFor != "" {
 			continue
 		}
 		pods := unseenLostPods(s, g, tariff, s.NodeGroup(before.NodeGroup))
