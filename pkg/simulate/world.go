@@ -32,6 +32,8 @@ type World struct {
 	Autoscaler *Autoscaler
 
 	manager *manager
+	// events outlast a manager, because the API server keeps them.
+	events []corev1.Event
 }
 
 // New returns a World without objects. groups must have every node group of the configuration.
@@ -113,6 +115,7 @@ func (w *World) startManager(saved memory.Memory) {
 		}
 	}
 	w.manager.start(w.Config, saved, w.Objects)
+	w.manager.cache.ObserveEvents(w.events)
 }
 
 // Snapshot returns the cluster as the manager sees it now.
