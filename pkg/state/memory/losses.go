@@ -116,10 +116,16 @@ func (m *Memory) observeLosses(s, previous *snapshot.Snapshot, intentOf func(str
 	for _, g := range changed {
 		if l := m.Losses[g.ReplacedBy()]; l != nil {
 			l.fill(confirmedOnlyIn(g, previous.Gang(g.ID)))
-			if g.ReplacedBy() == g.UID && g.HasRunningPods() && gang.New(g).HasMinimum { // The next loss must get a place of its own.
-				l.editPods(func(p *snapshot.LostPod) { p.KeepsPlace = false })
-			}
+			l.endPlaceIfWhole(g)
 		}
+	}
+}
+
+// endPlaceIfWhole makes sure that the next loss of a workload that has its minimum again gets a place of its own.
+func (l *Loss) endPlaceIfWhole(g *snapshot.Gang) {
+	isConfirmed := g.HasRunningPods() && len(assumedPods([]*snapshot.Gang{g})) == 0
+	if len(l.Pods) > 0 && g.ReplacedBy() == g.UID && isConfirmed && gang.New(g).HasMinimum {
+		l.editPods(func(p *snapshot.LostPod) { p.KeepsPlace = false })
 	}
 }
 

@@ -41,6 +41,9 @@ func (m *Memory) takeOverLosses(s *snapshot.Snapshot, intentOf func(string) Inte
 	for workload, gangs := range m.gangsWithLosses(s, func(*Loss) bool { return true }) {
 		l := m.Losses[workload]
 		l.fill(l.Successors.unseen(gangs))
+		for _, g := range gangs {
+			l.endPlaceIfWhole(g)
+		}
 	}
 	found, tariff := map[string]int{}, billing.NewTariff(s)
 	for _, g := range s.Gangs {
