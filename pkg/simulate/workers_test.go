@@ -16,7 +16,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-func workersOf(w *World, cluster string) (out []string) {
+func workerPodsOf(w *World, cluster string) (out []string) {
 	for _, p := range w.Pods() {
 		if p.Labels["ray.io/cluster"] == cluster && p.Labels[ray.GroupLabel] != ray.HeadGroup {
 			out = append(out, p.Name)
@@ -43,17 +43,17 @@ func TestWorkerSteps(t *testing.T) {
 	}
 	grant(1)
 	rc := store.Get[*rayv1.RayCluster](w.Objects, "ml", "train")
-	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 1 || len(workersOf(w, "train")) != 1 ||
+	if *rc.Spec.WorkerGroupSpecs[0].Replicas != 1 || len(workerPodsOf(w, "train")) != 1 ||
 		rc.Annotations[v1alpha1.DesiredReplicasAnnotation] != "w=2" {
-		t.Errorf("%+v, %v, %v", rc.Spec.WorkerGroupSpecs[0], workersOf(w, "train"), rc.Annotations)
+		t.Errorf("%+v, %v, %v", rc.Spec.WorkerGroupSpecs[0], workerPodsOf(w, "train"), rc.Annotations)
 	}
 	w.Restart()
 	w.Now = w.Now.Add(time.Minute)
 	grant(2)
 	rc = store.Get[*rayv1.RayCluster](w.Objects, "ml", "train")
 	g := rc.Spec.WorkerGroupSpecs[0]
-	if *g.Replicas != 2 || len(g.ScaleStrategy.WorkersToDelete) > 0 || len(workersOf(w, "train")) != 2 {
-		t.Errorf("%+v, %v", g, workersOf(w, "train"))
+	if *g.Replicas != 2 || len(g.ScaleStrategy.WorkersToDelete) > 0 || len(workerPodsOf(w, "train")) != 2 {
+		t.Errorf("%+v, %v", g, workerPodsOf(w, "train"))
 	}
 	if n := grant(2); n != 0 {
 		t.Errorf("%d steps, although the replicas are as granted", n)
