@@ -110,7 +110,7 @@ func TestPlanAndExplain(t *testing.T) {
 		`kind "daemonset"`:            {"explain", "daemonset/x"},
 		"deployment default/missing":  {"explain", "deployment/missing"},
 		"statefulset default/missing": {"explain", "sts/missing"},
-		`"wanted"`:                    {"explain", "wanted"},
+		`workload named "missing"`:    {"explain", "missing"},
 		`"raycluster/"`:               {"explain", "raycluster/"},
 	} {
 		errOut := s.runCapmgr(t, 255, []string{want}, args...)
