@@ -36,7 +36,7 @@ func (c *Cache) newBufferBuilder(s *snapshot.Snapshot, convert *podConverter) *b
 func (c *Cache) newGroupBuilder(s *snapshot.Snapshot, requests []*v1alpha1.CapacityRequest) *groupBuilder {
 	return &groupBuilder{
 		settings: c.settings, snapshot: s, requests: requests, groups: c.cloudCache, purchases: c.purchaseCache,
-		gpus: c.gpuCache, memory: c.memory,
+		gpus: c.gpuCache, assumed: c.assumptions, memory: c.memory,
 	}
 }
 

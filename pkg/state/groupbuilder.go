@@ -25,6 +25,7 @@ type groupBuilder struct {
 	groups    *cloudCache
 	purchases *purchaseCache
 	gpus      *gpuCache
+	assumed   *assumptions
 	memory    *memory.Memory
 
 	// buyers has the queue of each request.
@@ -227,8 +228,9 @@ func (b *groupBuilder) addUnlistedInstances(g *snapshot.NodeGroup) {
 	for _, r := range b.requests {
 		for _, id := range statusInstances(r, g.Name) {
 			launched, state, counts := b.unlistedState(r)
-			// An instance that was listed earlier and is now missing has been terminated.
-			if counts && !b.groups.listed.has(id) && g.Instance(id) == nil {
+			// An instance that was listed earlier and is now missing has been terminated. A new leader knows that only from its own call.
+			isTerminated := b.groups.listed.has(id) || (state == snapshot.InstancePending && !b.assumed.terminating[id].IsZero())
+			if counts && !isTerminated && g.Instance(id) == nil {
 				g.Instances = append(g.Instances, snapshot.Instance{
 					ID:       id,
 					Zone:     g.Zone,
