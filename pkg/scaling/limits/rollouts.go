@@ -46,7 +46,8 @@ func (s *Starts) predecessorOf(g *gang.Info) *predecessor {
 	}
 	for _, other := range old {
 		for _, pod := range other.Members {
-			if t := s.touch(s.snapshot.Node(pod.Node)); t != nil {
+			stays := slices.Contains(g.Running, pod) // A move may leave a part of the gang where it is.
+			if t := s.touch(s.snapshot.Node(pod.Node)); t != nil && !stays {
 				p.add(other, t)
 			}
 		}
