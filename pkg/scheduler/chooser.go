@@ -146,7 +146,9 @@ func (ch *chooser) attempt(item *queue.Item, w way, refusal *facts.Result) (foun
 	case w.exchanges:
 		found = ch.finder.evictForRoom(item, refusal.Unavailable.Limit)
 	case w.rearranges:
-		found = ch.promises.placeBeforeOthers(item)
+		if found = ch.promises.placeBeforeOthers(item); found.Holds && !ch.isStillAllowed(item) {
+			return facts.Result{}
+		}
 	case w.shrinks:
 		found = ch.finder.evictOwnElastic(item)
 	case w.promised:
@@ -162,6 +164,15 @@ func (ch *chooser) attempt(item *queue.Item, w way, refusal *facts.Result) (foun
 		found.Item, found.Placed = item, ch.promises.withoutKept(ch.nodes.PlacedSince(changes, item.Gang.ID))
 	}
 	return found
+}
+
+// isStillAllowed checks the scaling limits for an item that was placed while other pods were off their nodes. These may have returned
+// beyond a limit, because an earlier decision had allowed them.
+func (ch *chooser) isStillAllowed(item *queue.Item) bool {
+	return ch.starts == nil || !slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool {
+		n := ch.nodes.NodeOf(p)
+		return n != nil && !ch.starts.Allows(placement.Arrival{Pod: p, Node: n, Gang: item.Gang, Together: item.Pods})
+	})
 }
 
 // addRefusal merges a failed attempt into the result of the earlier ones. The last reason counts, but it keeps what was found out
