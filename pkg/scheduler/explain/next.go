@@ -68,18 +68,22 @@ func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice
 		}
 		return message.Plain("It starts when capacity is free or the limit is raised"), advice
 	case plan.CapacityUnavailable:
-		if s := r.Unavailable.Shortage; s != nil {
-			return plainSteps("capmgr keeps trying the cheaper nodes, and buys the others at "+clock(s.Until),
-				"To start at once, add the node selector node.kubernetes.io/instance-type: "+s.OnSale.Template.InstanceType())
-		}
-		if !r.Unavailable.Offer.Begins.IsZero() {
-			return plainSteps("It starts when the reserved nodes are usable", "")
-		}
-		return plainSteps("It starts when capacity is free or the node group can launch nodes again", refusalAdvice(r.Unavailable.Offer))
+		return unavailableSteps(r.Unavailable)
 	case plan.BackingOff:
 		return plainSteps(backOffSteps(r))
 	}
 	return action, advice
+}
+
+func unavailableSteps(u *scaling.Unavailable) (action, advice message.Text) {
+	if s := u.Shortage; s != nil {
+		return plainSteps("capmgr keeps trying the cheaper nodes, and buys the others at "+clock(s.Until),
+			"To start at once, add the node selector node.kubernetes.io/instance-type: "+s.OnSale.Template.InstanceType())
+	}
+	if !u.Offer.Begins.IsZero() {
+		return plainSteps("It starts when the reserved nodes are usable", "")
+	}
+	return plainSteps("It starts when capacity is free or the node group can launch nodes again", refusalAdvice(u.Offer))
 }
 
 // untilWithinLimit says what ends a wait for the limit of a queue. The end of other workloads does not help elastic pods if their own
