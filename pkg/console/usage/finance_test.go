@@ -81,7 +81,7 @@ func TestNotesOnMarks(t *testing.T) {
 		"price of less than 0.1 GPU-hours is assumed": {ledger.AssumedPrice: 1},
 		"3.0 GPU-hours was not measured":              {ledger.Unmeasured: 3 * hour},
 		"For 6.0 GPU-hours, the ledger does not say":  {ledger.Marked: 4 * hour},
-		"was 25% in the 4.0 GPU-hours":               {ledger.Sampled: 4 * hour, ledger.Utilized: hour},
+		"was 25% in the 4.0 GPU-hours":                {ledger.Sampled: 4 * hour, ledger.Utilized: hour},
 		"upper bound":                                 {ledger.Unconfirmed: 1},
 		"saved $3.00, after $2.00":                    {ledger.SpotDiscount: 5e6, ledger.SpotLoss: 2e6},
 		"cost $3.00 more":                             {ledger.SpotDiscount: 2e6, ledger.SpotLoss: 5e6},
