@@ -56,7 +56,7 @@ var resources = map[string]schema{
 	},
 	"aws_eks_node_group": {
 		required: "cluster_name node_role_arn subnet_ids:set",
-		optional: "node_group_name instance_types:list",
+		optional: "node_group_name disk_size:number instance_types:list",
 		blocks: map[string]schema{
 			"scaling_config": {required: "desired_size:number max_size:number min_size:number"},
 		},
