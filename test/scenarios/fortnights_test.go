@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/tools/txtar"
+	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/capmgr/capmgr/test/judge"
 	"github.com/capmgr/capmgr/test/reference"
