@@ -125,7 +125,7 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	if len(offers) == 0 || slices.ContainsFunc(p.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary }) {
 		return nil
 	}
-	first := offers[0].Group.Outage.Count % len(offers) // The fault may be that of one zone.
+	first := offers[0].Group.Outage.Count % len(offers) // Zones take turns, because the fault may affect only one of them.
 	offers = slices.Concat(offers[first:], offers[:first])
 	slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.Group.Price, b.Group.Price) })
 	least, now, w := offers[0].Group.Price, p.Snapshot.Now, &Warm{Market: p.Market, podSet: snapshot.CanaryPodSet}

@@ -15,7 +15,7 @@ import (
 // The price of an offer chooses between new Spot and on-demand nodes. However, a placement takes any node with room before it asks for an
 // offer. Pods therefore shun nodes of the wrong kind, but only after a trial has shown that their item can start without these nodes.
 
-// nodeFilter decides which nodes pods stay off: those of the wrong capacity type, and those against their wishes.
+// nodeFilter keeps pods off nodes that fit but are a poor choice, such as a Spot node for a service, or an outdated node.
 type nodeFilter struct {
 	*decision
 	rules    *rules

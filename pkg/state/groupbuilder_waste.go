@@ -152,7 +152,7 @@ func (b *groupBuilder) addOutages() {
 	}
 }
 
-// outageOf returns nil if there is no outage, or if no workload has needed a canary for so long that nothing is known any more.
+// outageOf returns the current outage of some node groups, or nil. An outage is forgotten when its last failure is two hours old.
 func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 	for _, r := range b.requests {

@@ -55,7 +55,7 @@ func printSuite(path string) error {
 	}
 	fmt.Printf("| [%s](../../%s) (%s) | %s | **Pass**, except for the following | |\n", s.Title, path, version[1], s.Covers)
 	for _, e := range s.Excluded {
-		why := "capmgr's rule: " + e.Rule
+		why := "capmgr differs on purpose. " + e.Rule
 		if e.Needs != "" {
 			why = "That needs " + e.Needs + "."
 		}

@@ -43,8 +43,8 @@ Without --filename, it prints what capmgr would do next in the cluster, and why 
 what would change with another configuration. Both need the permissions of an administrator. With --snapshot, it reads
 a file from capmgr snapshot and needs no cluster.
 
-With --no-cluster, or if there is no kubeconfig, it tries the workloads on an empty cluster with the NodePools, node classes
-and Queues that are among the files.
+With --no-cluster, or if there is no kubeconfig, plan simulates an empty cluster. It then reads the NodePools, node classes
+and Queues from the files that you pass with -f.
 
 Without --filename, the exit status is 0 if there is nothing to do, 1 if the plan has steps, and 255 after an error.`
 	cmd.Example += `

@@ -54,7 +54,7 @@ type Queue struct {
 	Namespaces []string // Namespaces is the sorted list of namespaces that may use the queue and its descendants. If it is nil, all may.
 	// ClaimsNamespaces is true if the queue is the default queue of its Namespaces.
 	ClaimsNamespaces bool
-	// UnscheduledNamespaces has those of its Namespaces that ray.namespaces lacks.
+	// UnscheduledNamespaces lists the namespaces that may use the queue, but are missing from the setting ray.namespaces.
 	UnscheduledNamespaces []string
 
 	// Warnings describe the labels and annotations of the queue that are ignored, for example because they are misspelled.

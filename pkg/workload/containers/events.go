@@ -114,7 +114,7 @@ func (e *Events) IsPullingAgain() bool {
 }
 
 // SetupError returns why a pod that is being created has no address, volume or device, and the time from which that counts as an error.
-// It returns the zero value if the events are those of an ordinary start.
+// It returns the zero value if the events show no such problem.
 func (e *Events) SetupError(bound time.Time) (_ Error, from time.Time) {
 	errorOf := func(w Warning) snapshot.PodError {
 		return snapshot.PodError{Kind: snapshot.SetupError, Reason: w.Reason, Message: w.Message}

@@ -43,5 +43,5 @@ excluded:
   - /PodAffinityMatchLabelKeyEnablement
   - /^Preemption$/CPG
 - rule: A status has its own wording, with the cause and the expected start.
-  reason: It compares a message with that of kube-scheduler.
+  reason: The test expects the exact message of kube-scheduler.
   tests: [/PVAffinityConflict]
