@@ -8,7 +8,7 @@ import (
 
 // LimitStarts applies the scaling limits to all further placements, unless the configuration turns that off.
 func (m *Market) LimitStarts(decision limits.Decision) *limits.Starts {
-	if !m.Snapshot.Scheduling.IgnoresEmptyNodes {
+	if !m.Snapshot.Scheduling.LimitsOnlyPurchases {
 		m.starts = limits.NewStarts(m.Limits, decision, m.onSale)
 		m.Nodes.Starts = m.starts
 	}

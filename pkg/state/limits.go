@@ -20,7 +20,7 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
 		scheduling.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
 	}
-	scheduling.IgnoresEmptyNodes = config.Scheduling.UseEmptyNodesBeyondLimits
+	scheduling.LimitsOnlyPurchases = config.Scheduling.UseEmptyNodesBeyondLimits
 	scheduling.NonPreemptibleEvictsFirst = config.Scheduling.NonPreemptibleEvictsFirst
 	scheduling.MovesCheckpointedWork = ptr.Deref(config.Scheduling.MoveCheckpointedWork, true)
 	if n := config.Scheduling.MaxEvictionsPerCycle; n != nil {

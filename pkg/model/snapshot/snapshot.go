@@ -132,8 +132,8 @@ type StartEstimate struct {
 
 // Scheduling has the settings that switch or tune a part of the decision.
 type Scheduling struct {
-	// IgnoresEmptyNodes is true if the PurchaseLimits of queues restrict only purchases.
-	IgnoresEmptyNodes bool
+	// LimitsOnlyPurchases is true if a queue may start pods on existing nodes beyond its scaling limits.
+	LimitsOnlyPurchases bool
 
 	// MinConsolidationPrice is the lowest hourly price at which a node is emptied and terminated if its pods fit on other nodes. 0 turns
 	// consolidation off.

@@ -74,7 +74,7 @@ func (l *Account) Refusal(queues []string, g *snapshot.NodeGroup, count int) *Ex
 
 // RestrictsStarts reports whether a limit would still be in the way if the nodes existed.
 func (l *Account) RestrictsStarts(e *Exceeded) bool {
-	return e.Queue != "" && e.Kind.CountsExistingNodes() && !l.snapshot.Scheduling.IgnoresEmptyNodes
+	return e.Queue != "" && e.Kind.CountsExistingNodes() && !l.snapshot.Scheduling.LimitsOnlyPurchases
 }
 
 // withEnd fills in when a limit lifts by itself. The limit may be nil.
