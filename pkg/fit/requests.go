@@ -98,10 +98,19 @@ func wholeUnits(q *apiresource.Quantity) int64 {
 // of the time needed to read a cluster. The result must not be modified.
 func podRequests(pod *corev1.Pod, options resource.PodResourcesOptions) corev1.ResourceList {
 	s := &pod.Spec
-	resized := options.UseStatusResources && (len(pod.Status.ContainerStatuses) > 0 || pod.Status.Resources != nil ||
-		pod.Status.AllocatedResources != nil)
+	resized := options.UseStatusResources && mayBeResized(pod)
 	if len(s.Containers) == 1 && len(s.InitContainers) == 0 && s.Overhead == nil && s.Resources == nil && !resized {
 		return s.Containers[0].Resources.Requests
 	}
 	return resource.PodRequests(pod, options)
+}
+
+// mayBeResized reports whether the status of a pod says anything about its resources.
+func mayBeResized(pod *corev1.Pod) bool {
+	for k := range pod.Status.ContainerStatuses {
+		if c := &pod.Status.ContainerStatuses[k]; c.Resources != nil || c.AllocatedResources != nil || resource.IsPodResizeInfeasible(pod) {
+			return true
+		}
+	}
+	return pod.Status.Resources != nil || pod.Status.AllocatedResources != nil
 }
