@@ -78,7 +78,7 @@ func (nf *nodeFilter) spreadOverZones(item *queue.Item) {
 }
 
 func (nf *nodeFilter) avoidOutdated(item *queue.Item) bool {
-	if nf.avoidsOutdated == nil || !nf.tryShunning(item).usesOutdated {
+	if nf.avoidsOutdated == nil || !nf.mayFitOutdatedNode(item) || !nf.tryShunning(item).usesOutdated {
 		return false
 	}
 	for _, p := range item.Pods {
@@ -93,10 +93,19 @@ func (nf *nodeFilter) avoidOutdated(item *queue.Item) bool {
 	return false
 }
 
+// mayFitOutdatedNode saves most items a trial, because the outdated nodes that remain are usually full.
+func (nf *nodeFilter) mayFitOutdatedNode(item *queue.Item) bool {
+	return slices.ContainsFunc(nf.nodes.Notable, func(node *snapshot.Node) bool {
+		n := nf.nodes.ByName[node.Name]
+		mayFit := func(p *snapshot.Pod) bool { return n == nil || p.RequestOn(node).FitsIn(n.FreeSoon()) }
+		return isOutdated(node) && slices.ContainsFunc(item.Pods, mayFit)
+	})
+}
+
 // canBeMet reports whether an item has a place with the wishes that are now in force.
 func (nf *nodeFilter) canBeMet(item *queue.Item) bool {
 	if nf.mayWait(item) {
-		return nf.tryShunning(item).fits
+		return nf.fitsShunning(item)
 	}
 	return !nf.areWaived && nf.finder.fits(item, placement.Free)
 }
