@@ -1,10 +1,10 @@
 package controlplane
 
 import (
+	"reflect"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
@@ -25,10 +25,11 @@ func (r *containerRunner) podWritten(p *corev1.Pod) {
 	if r.api.Containers == nil || p.Spec.NodeName == "" || p.DeletionTimestamp != nil || Terminated(p) {
 		return
 	}
-	changed := p.DeepCopy()
+	changed := new(*p) // Only the status changes, and most of the time not even that.
+	changed.Status = *p.Status.DeepCopy()
 	r.next = timeline.Earliest(r.next, r.api.Containers(changed, r.api.Now))
-	if !equality.Semantic.DeepEqual(p.Status, changed.Status) {
-		r.api.Put(changed)
+	if !reflect.DeepEqual(&p.Status, &changed.Status) {
+		r.api.Put(changed.DeepCopy())
 	}
 }
 
