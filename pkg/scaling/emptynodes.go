@@ -10,7 +10,8 @@ import (
 
 // WouldTerminate reports whether a node goes if it has no work and is not kept as spare capacity.
 func (m *Market) WouldTerminate(n *placement.Node) bool {
-	return n.Availability == placement.Free && !m.Limits.IsPaidAnyway(n) && !isRequested(m.Snapshot, n.InstanceID)
+	awaitsIt := func(r *snapshot.CapacityRequest) bool { return !r.IsCanary && HasInstance(r, n.InstanceID) }
+	return n.Availability == placement.Free && !m.Limits.IsPaidAnyway(n) && !slices.ContainsFunc(m.Snapshot.CapacityRequests, awaitsIt)
 }
 
 // Undercuts reports whether the pods that some placements put on an empty node would cost less on new nodes, including the wait of all

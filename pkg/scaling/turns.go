@@ -78,9 +78,10 @@ func (m *Market) hasJustFailed(o *Offer, podSet string) bool {
 }
 
 // takesTurns reports whether the offers for some pods take turns. Once no offer that suits the pods is backing off, the series of failures
-// is over, and earlier ones only count as a part of the price.
+// is over, and earlier ones only count as a part of the price. Neither is there a need for turns while the pods could have an empty node,
+// and only look for a cheaper one.
 func (p *Purchase) takesTurns(pods []*snapshot.Pod) bool {
-	if p.gang.PurchaseAttempts == 0 {
+	if hasEmptyNode := p.starts != nil && p.starts.PassesOver != nil; hasEmptyNode || p.gang.PurchaseAttempts == 0 {
 		return false
 	}
 	return slices.ContainsFunc(p.offers, func(o Offer) bool {

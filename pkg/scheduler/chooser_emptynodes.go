@@ -3,6 +3,7 @@ package scheduler
 import (
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -40,22 +41,36 @@ func (ch *chooser) cheapestWithEmptyNodes(item *queue.Item, within scope, refusa
 	return ch.cheapest(item, within, refusal)
 }
 
-// dearGroups returns the node groups in which a result uses an empty node although new nodes would cost less. After a failed purchase, a
-// gang takes whatever there is, and so does a service that no longer answers.
+// dearGroups returns the node groups in which a result uses an empty node although new nodes would cost less. A gang whose purchases
+// keep failing takes whatever there is, and so does a service that no longer answers.
 func (ch *chooser) dearGroups(item *queue.Item, found *facts.Result) (groups []string) {
 	g := item.Gang
 	if !found.Holds || ch.starts == nil || len(ch.snapshot.NodeGroups) < 2 || len(found.Victims)+len(found.LaterVictims) > 0 {
 		return nil
 	}
 	for _, n := range ch.nodes.RunningOnlyFor(found.Placed) {
-		if slices.Contains(groups, n.Group) || !ch.market.WouldTerminate(n) || ch.rules.hasFailedPurchase(g, ch.now) {
+		if slices.Contains(groups, n.Group) || !ch.market.WouldTerminate(n) {
 			continue
 		}
-		if ch.trialPurchase(g).Undercuts(n, found.Placed) && !ch.rules.hasLostLastReplica(item) {
+		if ch.trialPurchase(g).Undercuts(n, found.Placed) && !ch.keepsFailing(g) && !ch.rules.hasLostLastReplica(item) {
 			groups = append(groups, n.Group)
 		}
 	}
 	return groups
+}
+
+// keepsFailing reports whether the nodes of some group have used up their chances with a gang. They get a second one, because the empty
+// node may be the canary that shows that the cause has gone. As in a shortage, a queue with its own order just goes down its list.
+func (ch *chooser) keepsFailing(g *gang.Info) bool {
+	chances := 2
+	if ch.rules.newPurchase(g).IsRanked() {
+		chances = 1
+	}
+	return slices.ContainsFunc(ch.snapshot.NodeGroups, func(group *snapshot.NodeGroup) bool {
+		return slices.ContainsFunc(group.FailedPodSets, func(f snapshot.FailedPodSet) bool {
+			return f.PodSetHash == g.PodSetHash && f.Partial == nil && f.Count >= chances
+		})
+	})
 }
 
 // hourlyPriceOf returns the price of the nodes that run only for a result.
