@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	"k8s.io/utils/ptr"
 )
 
 // returnTime is enough for a lost pod to get a new node.
@@ -12,6 +15,8 @@ const returnTime = 15 * time.Minute
 // place is what a workload that has worked is owed after a loss.
 type place struct {
 	goneAt time.Time
+	// had is the number of GPUs that it held.
+	had float64
 	// perGPU is the cheapest charge for one GPU among the pods that it had.
 	perGPU charge
 	// overtaken says who has taken its room in a limit at overtakenAt.
@@ -44,7 +49,7 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 			p.overtaken, p.overtakenAt = text, j.now.Now
 		}
 	}
-	j.track(&p.unservedSince, !isServed && j.health.obstacleAt.Before(p.goneAt.Add(-2*time.Hour)))
+	j.track(&p.unservedSince, !isServed && !w.awaitsMoreThanItHad() && j.health.obstacleAt.Before(p.goneAt.Add(-2*time.Hour)))
 	switch {
 	case j.since(p.overtakenAt) > returnTime:
 		j.violated(KeepsPlace, "waiting work takes the place of lost pods", "%s still lacks %g GPUs, %s after %s",
@@ -53,6 +58,16 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 		j.violated(KeepsPlace, "lost pods are not replaced", "%s has lacked %g GPUs for %s, and is %s",
 			w.GetName(), w.missing(), formatDuration(j.since(p.unservedSince)), w.status.Reason)
 	}
+}
+
+// awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them.
+func (w *workload) awaitsMoreThanItHad() bool {
+	job, isJob := w.Object.(*rayv1.RayJob)
+	isAtLimit := w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
+	if !isJob || !isAtLimit || ptr.Deref(job.Status.Failed, 0) == 0 {
+		return false
+	}
+	return workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas }) > w.place.had
 }
 
 // placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.
@@ -66,7 +81,7 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 	for _, p := range only(w.stopped, func(p *pod) bool { return p.machine != nil && p.MilliGPU > 0 }) {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
-			kept = &place{goneAt: j.now.Now, perGPU: c}
+			kept = &place{goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
 		}
 	}
 	return kept

@@ -68,7 +68,7 @@ func (j *Guarantees) workloadOf(p *pod) *workload {
 }
 
 // minimum returns the GPUs that the workload needs. For kinds other than Ray's, these are the GPUs of all pods of its oldest version.
-func (w *workload) minimum() (gpus float64) {
+func (w *workload) minimum() float64 {
 	var spec *rayv1.RayClusterSpec
 	switch o := w.Object.(type) {
 	case *rayv1.RayJob:
@@ -83,10 +83,14 @@ func (w *workload) minimum() (gpus float64) {
 			return p.controller == w.pods[0].controller && (!p.isLeaving || !hasVersions(w.Object))
 		}), gpusOf)
 	}
+	return workerGPUs(spec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.MinReplicas })
+}
+
+func workerGPUs(spec *rayv1.RayClusterSpec, replicas func(*rayv1.WorkerGroupSpec) *int32) (gpus float64) {
 	for k := range spec.WorkerGroupSpecs {
 		g := &spec.WorkerGroupSpecs[k]
 		each := g.Template.Spec.Containers[0].Resources.Limits[v1alpha1.GPUResource]
-		gpus += float64(ptr.Deref(g.MinReplicas, 0)*max(1, g.NumOfHosts)) * float64(each.Value())
+		gpus += float64(ptr.Deref(replicas(g), 0)*max(1, g.NumOfHosts)) * float64(each.Value())
 	}
 	return gpus
 }
