@@ -29,6 +29,7 @@ func runContainers(s *scenario, args []string) (string, error) {
 		return "", err
 	}
 	var c fakekubelet.Container
+	lacksAddress := false
 	for _, arg := range args[1:] {
 		switch key, value, _ := strings.Cut(arg, "="); key {
 		case "work":
@@ -36,6 +37,8 @@ func runContainers(s *scenario, args []string) (string, error) {
 			c.LacksImage = true
 		case "no-secret":
 			c.LacksSecret = true
+		case "no-address": // The status looks like that of a long pull.
+			c.Pull, lacksAddress = 1000*time.Hour, true
 		case "pull":
 			c.Pull, err = parseDuration(value)
 		case "load":
@@ -57,13 +60,31 @@ func runContainers(s *scenario, args []string) (string, error) {
 		switch {
 		case pattern.MatchString(p.Name):
 			bound := state.PodScheduledCondition(p).LastTransitionTime.Time
-			return c.SetStatus(p, since.Add(max(0, bound.Sub(since))), now)
+			next := c.SetStatus(p, since.Add(max(0, bound.Sub(since))), now)
+			if lacksAddress {
+				next = s.reportMissingAddress(p, bound)
+			}
+			return next
 		case others != nil:
 			return others(p, now)
 		}
 		return time.Time{}
 	}
 	return "", nil
+}
+
+// reportMissingAddress returns the time of the next event. The kubelet tries about every 15 seconds, but its event recorder soon lets
+// only one event pass every five minutes.
+func (s *scenario) reportMissingAddress(p *corev1.Pod, bound time.Time) time.Time {
+	const interval = 5 * time.Minute
+	age := s.world.Now.Sub(bound).Truncate(interval)
+	s.world.ObserveEvent(corev1.Event{
+		ObjectMeta:     metav1.ObjectMeta{Namespace: p.Namespace},
+		InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: p.Namespace, Name: p.Name, UID: p.UID},
+		Type:           corev1.EventTypeWarning, Reason: "FailedCreatePodSandBox", Count: 1 + int32(age.Seconds()/15),
+		LastTimestamp: metav1.NewTime(bound.Add(age)), Message: "failed to assign an IP address to container",
+	})
+	return bound.Add(age + interval)
 }
 
 func expectHealth(s *scenario, args []string) (string, error) {

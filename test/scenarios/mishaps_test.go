@@ -43,14 +43,24 @@ var mishaps = map[string]func(*scenario, *corev1.Pod) error{
 		s.world.PutPod(p)
 		return s.world.DeletePod(p.Namespace, p.Name)
 	},
-	"job-fails": func(s *scenario, p *corev1.Pod) error {
-		for _, j := range s.jobs {
-			if j.cluster != "" && j.cluster == p.Labels[ray.ClusterLabel] {
-				return s.failJob(j)
+	"job-fails": (*scenario).failJobOf,
+	"head-is-lost": func(s *scenario, p *corev1.Pod) (err error) {
+		for _, head := range s.world.Pods() {
+			if head.Labels[ray.GroupLabel] == ray.HeadGroup && head.Labels[ray.ClusterLabel] == p.Labels[ray.ClusterLabel] {
+				err = s.world.DeletePod(head.Namespace, head.Name)
 			}
 		}
-		return nil
+		return errors.Join(err, s.failJobOf(p)) // The driver of a job runs on its head.
 	},
+}
+
+func (s *scenario) failJobOf(p *corev1.Pod) error {
+	for _, j := range s.jobs {
+		if j.cluster != "" && j.cluster == p.Labels[ray.ClusterLabel] {
+			return s.failJob(j)
+		}
+	}
+	return nil
 }
 
 // mishap strikes one of the running pods. A drawn history cannot know which will exist, so it gives a pattern and any number. Only bought

@@ -37,7 +37,7 @@ func (t team) drawTroubles(d dice) (all []episode) {
 }
 
 func (team) drawMishap(d dice, at time.Duration) (e episode) {
-	kind := oneOf(d, "node-vanishes", "node-hangs", "node-is-drained", "pod-is-deleted", "pod-is-evicted", "job-fails")
+	kind := oneOf(d, "node-vanishes", "node-hangs", "node-is-drained", "pod-is-deleted", "pod-is-evicted", "job-fails", "head-is-lost")
 	e.at(at, "mishap %s %s %d", kind, oneOf(d, "train.*worker", "train.*worker", "chat|web", ".*worker|notebook"), d.between(0, 99))
 	return e
 }
@@ -86,7 +86,7 @@ func (t team) drawBrokenNodes(d dice, at time.Duration) (e episode) {
 // drawFailedStart returns a job whose workers never start. Its owner deletes it in the end.
 func (team) drawFailedStart(d dice, at time.Duration) episode {
 	e := withFile("broken", rayJobOf("broken", "dev", 0, rayWorkers("gpu", 2, 2, 2, 1)))
-	e.at(at, "containers broken.*worker %s", oneOf(d, "no-image", "no-secret"))
+	e.at(at, "containers broken.*worker %s", oneOf(d, "no-image", "no-secret", "no-address"))
 	e.at(at, "create broken")
 	e.at(at+d.span(2*time.Hour, 60*time.Hour), "complete rayjob/broken")
 	return e
