@@ -106,6 +106,9 @@ func (s series) printMoves(out io.Writer) {
 		s.factor("Karpenter", func(m *measurement) float64 { return m.moves.karpenter.Dollars / m.moves.yardstick.Dollars }),
 		both("moves", func(p point) string { return fmt.Sprint(p.Moves) }),
 		both("lost by moves", func(p point) string { return percent(p.movedShare()) }),
-		s.duration("mean wait", func(m *measurement) replay.Seconds { return m.moves.capmgr.MeanWait }),
+		both("all lost work", func(p point) string { return percent(p.GPUHours.Evicted / p.GPUHours.Running) }),
+		beside(
+			s.duration("mean wait (Karpenter)", func(m *measurement) replay.Seconds { return m.moves.capmgr.MeanWait }),
+			s.duration("", func(m *measurement) replay.Seconds { return m.moves.karpenter.MeanWait })),
 	})
 }
