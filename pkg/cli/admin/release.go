@@ -136,6 +136,10 @@ func (o releaseOptions) run(ctx context.Context, out io.Writer, config *v1alpha1
 		fmt.Fprintf(out, "\nRunning jobs stay protected until they end. These pods lose their protection, so an autoscaler may evict them:\n- %s\n",
 			strings.Join(r.Unprotected, "\n- "))
 	}
+	if len(r.KeptNodes) > 0 {
+		fmt.Fprintf(out, "\nYou have protected these nodes or their NodePool. They stay even when they are empty, until you remove their annotation %s:\n- %s\n",
+			v1alpha1.DoNotDisruptAnnotation, strings.Join(r.KeptNodes, "\n- "))
+	}
 	if len(left) > 0 {
 		fmt.Fprintf(out, "\nThese pods are left waiting for capmgr. Remove the causes, and run this command again:\n- %s\n", strings.Join(left, "\n- "))
 	}

@@ -2,6 +2,7 @@ package karpenter
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/intstr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
@@ -27,6 +29,29 @@ type budget struct {
 	Reasons  []string        `json:"reasons"`
 	Schedule string          `json:"schedule"`
 	Duration metav1.Duration `json:"duration"`
+}
+
+// forbidsDisruption looks at the template. All of capmgr's nodes have the annotation, so they do not show that an administrator wants it.
+func (p *nodePool) forbidsDisruption() bool {
+	return p.Spec.Template.Metadata.Annotations[v1alpha1.DoNotDisruptAnnotation] == "true"
+}
+
+// ProtectedPools is a set of NodePools whose template has the annotation do-not-disrupt.
+type ProtectedPools map[string]bool
+
+// ListProtectedPools returns all such NodePools. The cluster need not have Karpenter.
+func ListProtectedPools(ctx context.Context, c client.Reader) (ProtectedPools, error) {
+	pools, err := listPools(ctx, c)
+	protected := ProtectedPools{}
+	for k := range pools {
+		protected[pools[k].Name] = pools[k].forbidsDisruption()
+	}
+	return protected, err
+}
+
+// Contain reports whether a node or a NodeClaim belongs to one of the NodePools.
+func (pools ProtectedPools) Contain(node metav1.Object) bool {
+	return pools[node.GetLabels()[nodePoolLabel]]
 }
 
 // disruptionPolicy counts as Karpenter does. NodeClaims do not show which nodes are not ready, so the scheduler subtracts these.
@@ -50,8 +75,7 @@ func (p *nodePool) disruptionPolicy(claims []nodeClaim, now time.Time) *cloud.Di
 		return atATime - draining, forJob - draining
 	}
 	policy := &cloud.DisruptionPolicy{NodePool: p.Name}
-	// All of capmgr's nodes have this annotation, so only the template shows that an administrator wants it.
-	if p.Spec.Template.Metadata.Annotations[v1alpha1.DoNotDisruptAnnotation] == "true" {
+	if p.forbidsDisruption() {
 		return policy
 	}
 	policy.Outdated, policy.OutdatedJob = left("Drifted")

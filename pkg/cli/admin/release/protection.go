@@ -7,6 +7,7 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -27,6 +28,9 @@ import (
 type protection struct {
 	// nodes has the nodes that are about to lose capmgr's annotation.
 	nodes map[string]bool
+	// keptNodes has the nodes that keep it, because an administrator wants it too.
+	keptNodes []string
+	pools     karpenter.ProtectedPools
 	// jobClusters has the RayClusters on which an unfinished RayJob runs.
 	jobClusters map[client.ObjectKey]bool
 	claims      map[string]cloud.NodeClaim
@@ -35,7 +39,11 @@ type protection struct {
 }
 
 func (r *Release) readProtection(ctx context.Context) (*protection, error) {
-	p := &protection{nodes: map[string]bool{}, jobClusters: map[client.ObjectKey]bool{}, lost: map[string]bool{}}
+	pools, err := karpenter.ListProtectedPools(ctx, r.Client)
+	if err != nil && !apierrors.IsForbidden(err) { // Nothing else in a release needs that permission.
+		return nil, err
+	}
+	p := &protection{pools: pools, nodes: map[string]bool{}, jobClusters: map[client.ObjectKey]bool{}, lost: map[string]bool{}}
 	nodes, jobs := &corev1.NodeList{}, &unstructured.UnstructuredList{}
 	if err := r.Client.List(ctx, nodes); err != nil {
 		return nil, fmt.Errorf("list nodes: %w", err)
@@ -43,6 +51,10 @@ func (r *Release) readProtection(ctx context.Context) (*protection, error) {
 	for k := range nodes.Items {
 		n := &nodes.Items[k]
 		isLaunched := n.Labels[v1alpha1.LaunchedLabel] == "true" && n.Annotations[v1alpha1.DoNotDisruptAnnotation] == "true"
+		if isLaunched && p.isKeptOnPurpose(n) {
+			p.keptNodes = append(p.keptNodes, n.Name)
+			continue
+		}
 		p.nodes[n.Name] = isLaunched || len(marks.AddedAnnotations(n.Annotations)) > 0
 	}
 	jobs.SetGroupVersionKind(rayv1.GroupVersion.WithKind("RayJob"))
@@ -58,6 +70,14 @@ func (r *Release) readProtection(ctx context.Context) (*protection, error) {
 	}
 	p.claims, _ = karpenter.ReadNodeClaims(ctx, r.Client) // They only add a remark, and their own release reports the error.
 	return p, nil
+}
+
+// isKeptOnPurpose reports whether an administrator has protected a node or NodeClaim that capmgr has launched. For a single node, that takes
+// the annotation of Cluster Autoscaler, which Karpenter ignores.
+func (p *protection) isKeptOnPurpose(node metav1.Object) bool {
+	const key = v1alpha1.ScaleDownDisabledAnnotation
+	annotations := node.GetAnnotations()
+	return p.pools.Contain(node) || (annotations[key] == "true" && !slices.Contains(marks.AddedAnnotations(annotations), key))
 }
 
 // undoPod removes capmgr's annotations from a pod, except for the protection of a running job.

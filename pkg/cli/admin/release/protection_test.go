@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/client/fake"
 
@@ -54,6 +55,41 @@ annotations: {%s}, ownerReferences: [{kind: %s, name: %s, controller: true}]}}`,
 		err := r.Client.Get(t.Context(), client.ObjectKey{Namespace: "ml", Name: name}, got)
 		if err != nil || snapshot.ForbidsDisruption(got) != p.staysProtected {
 			t.Errorf("%s has the annotations %v: %v", name, got.Annotations, err)
+		}
+	}
+}
+
+func TestNodesKeepTheProtectionOfAnAdministrator(t *testing.T) {
+	const mark = `karpenter.sh/do-not-disrupt: "true"`
+	builder := fake.NewClientBuilder().WithScheme(kube.NewScheme()).WithObjects(object(t,
+		`{apiVersion: karpenter.sh/v1, kind: NodePool, metadata: {name: quiet}, spec: {template: {metadata: {annotations: {`+mark+`}}}}}`))
+	stays := map[*unstructured.Unstructured]bool{}
+	for _, c := range []struct {
+		apiVersion, kind, name, pool, annotation string
+		stays                                    bool
+	}{
+		{"v1", "Node", "by-pool", "quiet", "", true},
+		{"v1", "Node", "by-hand", "gpu", `cluster-autoscaler.kubernetes.io/scale-down-disabled: "true"`, true},
+		{"v1", "Node", "plain", "gpu", "", false},
+		{"karpenter.sh/v1", "NodeClaim", "booting", "quiet", "", true},
+	} {
+		o := object(t, fmt.Sprintf(`{apiVersion: %s, kind: %s, metadata: {name: %s,
+labels: {capmgr.io/launched: "true", karpenter.sh/nodepool: %s}, annotations: {%s, %s}}}`, c.apiVersion, c.kind, c.name, c.pool, mark, c.annotation))
+		stays[o] = c.stays
+		builder.WithObjects(o, object(t, fmt.Sprintf(`{apiVersion: v1, kind: Pod, spec: {nodeName: %[1]s},
+metadata: {namespace: ml, name: %[1]s, ownerReferences: [{kind: ReplicaSet, name: web, controller: true}]}}`, c.name)))
+	}
+	r := Release{Client: builder.Build(), Report: func(string, []string) {}}
+	if err := r.Run(t.Context()); err != nil || !slices.Equal(r.Unprotected, []string{"pod/ml/plain on plain"}) {
+		t.Errorf("got %q, %v", r.Unprotected, err)
+	}
+	if !slices.Equal(r.KeptNodes, []string{"by-hand", "by-pool"}) {
+		t.Errorf("the kept nodes are %q", r.KeptNodes)
+	}
+	for o, want := range stays {
+		err := r.Client.Get(t.Context(), client.ObjectKeyFromObject(o), o)
+		if _, got := o.GetAnnotations()["karpenter.sh/do-not-disrupt"]; err != nil || got != want {
+			t.Errorf("%s has the annotations %v: %v", o.GetName(), o.GetAnnotations(), err)
 		}
 	}
 }

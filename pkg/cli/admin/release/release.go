@@ -40,6 +40,8 @@ type Release struct {
 
 	// Unprotected is set by Run. It describes the running pods that an autoscaler may evict from now on.
 	Unprotected []string
+	// KeptNodes is set by Run. It names the nodes that capmgr has launched, and that Karpenter still may not remove.
+	KeptNodes []string
 }
 
 // perPage is how many objects are listed with one request.
@@ -48,23 +50,27 @@ const perPage = 500
 // undoFunc undoes part of what capmgr has written to an object, and returns a description of each change.
 type undoFunc func(*unstructured.Unstructured) ([]string, error)
 
-// released lists what is undone for each kind. The first function changes the object itself, and the second one its
-// status.
-var released = []struct {
-	kind           schema.GroupVersionKind
+// releasedKind says what is undone for one kind.
+type releasedKind struct {
+	kind schema.GroupVersionKind
+	// object changes the object itself, and status changes its status.
 	object, status undoFunc
 	// ownership removes capmgr's field managers, which would cause conflicts when users apply the object again.
 	ownership bool
-}{
-	{rayv1.GroupVersion.WithKind("RayCluster"), undoRayCluster, removeConditions, true},
-	{rayv1.GroupVersion.WithKind("RayJob"), undoRayJob, nil, true},
-	{rayv1.GroupVersion.WithKind("RayService"), undoSuspension, removeConditions, true},
-	{batchv1.SchemeGroupVersion.WithKind("Job"), removeAnnotations, nil, true},
-	{schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), nil, removeConditions, false},
-	{corev1.SchemeGroupVersion.WithKind("Pod"), nil, nil, false}, // Run adds the steps, which depend on other objects.
-	// Karpenter copies the annotations of a NodeClaim to its node, which may still be booting.
-	{karpenter.NodeClaimKind, undoNode, nil, false},
-	{corev1.SchemeGroupVersion.WithKind("Node"), undoNode, nil, false},
+}
+
+func releasedKinds(p *protection) []releasedKind {
+	return []releasedKind{
+		{rayv1.GroupVersion.WithKind("RayCluster"), undoRayCluster, removeConditions, true},
+		{rayv1.GroupVersion.WithKind("RayJob"), undoRayJob, nil, true},
+		{rayv1.GroupVersion.WithKind("RayService"), undoSuspension, removeConditions, true},
+		{batchv1.SchemeGroupVersion.WithKind("Job"), removeAnnotations, nil, true},
+		{schedulingv1beta1.SchemeGroupVersion.WithKind("PodGroup"), nil, removeConditions, false},
+		{corev1.SchemeGroupVersion.WithKind("Pod"), p.undoPod, nil, false},
+		// Karpenter copies the annotations of a NodeClaim to its node, which may still be booting.
+		{karpenter.NodeClaimKind, p.undoNode, nil, false},
+		{corev1.SchemeGroupVersion.WithKind("Node"), p.undoNode, nil, false},
+	}
 }
 
 // Run releases all objects. It continues after an error, and can be repeated.
@@ -75,10 +81,10 @@ func (r *Release) Run(ctx context.Context) error {
 	}
 	reserved, err := r.reservedGroups(ctx)
 	errs := []error{err}
-	for _, k := range released {
+	for _, k := range releasedKinds(protected) {
 		var undo []undoStep
 		if k.kind.Kind == "Pod" {
-			undo = append(undo, undoStep{removeGPUGroupLabel(reserved), r.patch}, undoStep{protected.undoPod, r.patch})
+			undo = append(undo, undoStep{removeGPUGroupLabel(reserved), r.patch})
 		}
 		if k.object != nil {
 			undo = append(undo, undoStep{k.object, r.patch})
@@ -94,7 +100,7 @@ func (r *Release) Run(ctx context.Context) error {
 			break
 		}
 	}
-	r.Unprotected = slices.Sorted(maps.Keys(protected.lost))
+	r.Unprotected, r.KeptNodes = slices.Sorted(maps.Keys(protected.lost)), protected.keptNodes
 	for _, kind := range r.Gangs {
 		mapping, err := r.Client.RESTMapper().RESTMapping(kind)
 		if err == nil {
@@ -349,7 +355,7 @@ func removeFieldOwnership(u *unstructured.Unstructured) (undone []string, err er
 
 // undoNode removes capmgr's taints for pending terminations and interruptions, its note about maintenance, and the annotations that
 // protect the node from external autoscalers.
-func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
+func (p *protection) undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 	taints, _, err := unstructured.NestedSlice(u.Object, "spec", "taints")
 	if err != nil {
 		return nil, err
@@ -370,8 +376,11 @@ func undoNode(u *unstructured.Unstructured) (undone []string, err error) {
 	}
 	keys := append(marks.AddedAnnotations(u.GetAnnotations()), marks.ProtectionRecords()...)
 	keys = append(keys, v1alpha1.MaintenanceAnnotation)
-	if u.GetLabels()[v1alpha1.LaunchedLabel] == "true" { // From now on, Karpenter removes the node when it is not needed.
-		keys = append(keys, v1alpha1.DoNotDisruptAnnotation, v1alpha1.LaunchedForAnnotation)
+	if u.GetLabels()[v1alpha1.LaunchedLabel] == "true" {
+		if !p.isKeptOnPurpose(u) { // From now on, Karpenter removes the node when it is not needed.
+			keys = append(keys, v1alpha1.DoNotDisruptAnnotation)
+		}
+		keys = append(keys, v1alpha1.LaunchedForAnnotation)
 	}
 	return append(undone, removeKeys(u, keys)...), nil
 }

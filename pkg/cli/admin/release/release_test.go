@@ -74,16 +74,16 @@ metadata: {annotations: {a: b}}`},
 		"bound pod": {removeAnnotations, `
 metadata: {annotations: {capmgr.io/rights-when-bound: "a,50,preemptible", capmgr.io/minimum-when-bound: a=1, capmgr.io/visible-gpus: GPU-a}}`, `
 metadata: {annotations: {capmgr.io/visible-gpus: GPU-a}}`},
-		"node with maintenance": {undoNode, `
+		"node with maintenance": {new(protection).undoNode, `
 metadata: {annotations: {capmgr.io/maintenance-at: "2026-07-20T09:00:00Z"}}`, `
 metadata: {}`},
-		"node": {undoNode, `
+		"node": {new(protection).undoNode, `
 metadata: {annotations: {karpenter.sh/do-not-disrupt: "true", cluster-autoscaler.kubernetes.io/scale-down-disabled: "true",
   capmgr.io/capacity-request: a/b, capmgr.io/added-annotations: karpenter.sh/do-not-disrupt}}
 spec: {taints: [{key: capmgr.io/draining, effect: NoSchedule}, {key: capmgr.io/interruption, effect: NoSchedule}, {key: nvidia.com/gpu, effect: NoSchedule}]}`, `
 metadata: {annotations: {cluster-autoscaler.kubernetes.io/scale-down-disabled: "true"}}
 spec: {taints: [{key: nvidia.com/gpu, effect: NoSchedule}]}`},
-		"node of a NodeClaim": {undoNode, `
+		"node of a NodeClaim": {new(protection).undoNode, `
 metadata: {labels: {capmgr.io/launched: "true"}, annotations: {karpenter.sh/do-not-disrupt: "true", capmgr.io/launched-for: a/b}}`, `
 metadata: {labels: {capmgr.io/launched: "true"}}`},
 		"conditions": {removeConditions, `
