@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -29,27 +30,39 @@ objects it has checked.
 The exit status is 0 if the file is valid, even with warnings, and 255 if it is not.`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			warn := func(warning string) { Warn(cmd, args[0]+": "+warning) }
 			data, err := config.ReadFile(args[0])
 			if err != nil {
 				return err
+			}
+			if text, others := splitConfiguration(data); text != nil {
+				Warn(cmd, args[0]+": the chart and --config need the configuration in a file of its own")
+				fmt.Fprintf(cmd.OutOrStdout(), "%s: checked the configuration\n", args[0])
+				return errors.Join(checkConfiguration(cmd, args[0], text), checkManifests(cmd, args[0], others))
 			}
 			if objects, err := manifestsIn(data); err != nil {
 				return fmt.Errorf("%s: %w", args[0], err)
 			} else if len(objects) > 0 {
 				return checkManifests(cmd, args[0], objects)
 			}
-			loaded, err := config.ParseFileOrValues(args[0], data, warn)
-			if err != nil {
+			if err := checkConfiguration(cmd, args[0], data); err != nil {
 				return err
-			}
-			for _, warning := range slices.Concat(droppedDefaults(loaded), unlimitedNodePools(loaded), configured.AllLiftedDefaults(loaded)) {
-				warn(warning)
 			}
 			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
 			return err
 		},
 	}
+}
+
+func checkConfiguration(cmd *cobra.Command, path string, data []byte) error {
+	warn := func(warning string) { Warn(cmd, path+": "+warning) }
+	loaded, err := config.ParseFileOrValues(path, data, warn)
+	if err != nil {
+		return err
+	}
+	for _, warning := range slices.Concat(droppedDefaults(loaded), unlimitedNodePools(loaded), configured.AllLiftedDefaults(loaded)) {
+		warn(warning)
+	}
+	return nil
 }
 
 // droppedDefaults warns about settings that are in the chart's default configuration but missing from a file. It is easy to

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ import (
 )
 
 // manifestsIn returns the Kubernetes objects in a file. It returns nil if the file may be meant as a configuration, whose parser then
-// reports the errors. The manager reads a configuration only from a file of its own.
+// reports the errors.
 func manifestsIn(data []byte) ([]*unstructured.Unstructured, error) {
 	objects, err := manifest.DecodeObjects(bytes.NewReader(data))
 	if err != nil {
@@ -34,6 +35,26 @@ func manifestsIn(data []byte) ([]*unstructured.Unstructured, error) {
 		return nil, nil
 	}
 	return objects, nil
+}
+
+var documentSeparator = regexp.MustCompile(`(?m)^---.*`)
+
+// splitConfiguration divides a file that has one configuration among other objects. For any other file, it returns nil. The text begins with
+// empty lines, so that errors name the right line of the file.
+func splitConfiguration(data []byte) (text []byte, others []*unstructured.Unstructured) {
+	all, err := manifest.DecodeObjects(bytes.NewReader(data))
+	others = slices.DeleteFunc(slices.Clone(all), isConfiguration)
+	if err != nil || len(others) == 0 || len(all) != len(others)+1 {
+		return nil, nil
+	}
+	lines := 0
+	for _, document := range documentSeparator.Split(string(data), -1) {
+		if objects, _ := manifest.DecodeObjects(strings.NewReader(document)); len(objects) == 1 && isConfiguration(objects[0]) {
+			return []byte(strings.Repeat("\n", lines) + document), others
+		}
+		lines += strings.Count(document, "\n")
+	}
+	return nil, nil
 }
 
 func isConfiguration(u *unstructured.Unstructured) bool {

@@ -10,6 +10,7 @@ import (
 func TestCheckManifests(t *testing.T) {
 	const (
 		namespace = "{apiVersion: v1, kind: Namespace, metadata: {name: chat}}\n---\n"
+		config    = "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"
 		service   = `{apiVersion: ray.io/v1, kind: RayService, metadata: {name: chat, annotations: {ray.io/initializing-timeout: 10m}},
 spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/accelerator-type: a10g}}]}}}`
 	)
@@ -23,7 +24,12 @@ spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/ac
 		{service, `does not know the model "a10g"`, false},
 		{service, "fails this RayService for good", false},
 		{namespace + "no: kind", "document 2", true},
-		{namespace + "{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration}", "only one YAML document", true},
+		{namespace + config, "checked the configuration", false},
+		{namespace + config, "a file of its own", false},
+		{"# Ours.\n---\n" + config + "--- # Theirs.\n" + service, "checked 1 RayService: chat", false},
+		{namespace + config + "nodeGrups: []", "nodeGrups", true},
+		{config + "---\ndefaultQueue: default", "only one YAML document", true},
+		{namespace + config + "---\n" + config, "only one YAML document", true},
 	} {
 		path := filepath.Join(t.TempDir(), "file.yaml")
 		if err := os.WriteFile(path, []byte(c.file), 0o600); err != nil {
