@@ -109,10 +109,11 @@ func (rn *renewer) partWith(p *snapshot.Pod, r *renewal) (v *preempt.Victim, obs
 	return v, ""
 }
 
-// hasProtectedNode reports whether a pod's node must not be disrupted. A gang that moves leaves its other nodes too.
+// hasProtectedNode reports whether a pod's node must not be disrupted. A gang that moves leaves its other nodes too. The nodes that capmgr
+// launches may all have Karpenter's annotation, so the other one protects them as well.
 func (rn *renewer) hasProtectedNode(p *snapshot.Pod) bool {
 	n := rn.snapshot.Node(p.Node)
-	return n != nil && n.RemovalBlocked == "karpenter.sh/do-not-disrupt"
+	return n != nil && (n.RemovalBlocked == "karpenter.sh/do-not-disrupt" || (n.RemovalBlocked != "" && n.Group != ""))
 }
 
 func isRayWorker(g *gang.Info, p *snapshot.Pod) bool {
