@@ -167,7 +167,10 @@ func (s *ClusterSnapshot) WithoutLimits(config *v1alpha1.Config) (*ClusterSnapsh
 // follow simulates until some gangs run, nothing more can happen, or ctx is done.
 func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*trial.Trial, error) {
 	t := &observed{began: w.Now, forecast: NewForecast(w), gangs: gangs, out: &trial.Trial{Time: w.Now}}
-	t.forecast.Applied = t.applied
+	t.forecast.Applied = func(p *plan.Plan) {
+		t.applied(p)
+		t.warnOfSelectors(w.Decided(), p)
+	}
 	for more := true; more && !t.started() && ctx.Err() == nil; {
 		var err error
 		if more, err = t.forecast.Step(); err != nil {
