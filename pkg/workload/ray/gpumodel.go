@@ -1,8 +1,6 @@
 package ray
 
 import (
-	"iter"
-	"maps"
 	"slices"
 	"strings"
 
@@ -17,22 +15,22 @@ import (
 // GPUModelOf returns the GPU model that a worker group declares to Ray, as a label or as a resource. It returns "" if there is none.
 func GPUModelOf(g *rayv1.WorkerGroupSpec) string {
 	var found []string
-	note := func(resources iter.Seq[string]) {
-		for name := range resources {
-			if model, is := strings.CutPrefix(name, demand.AcceleratorPrefix); is {
+	note := func(resources map[string]float64) {
+		for name, amount := range resources {
+			if model, is := strings.CutPrefix(name, demand.AcceleratorPrefix); is && amount > 0 {
 				found = append(found, model)
 			}
 		}
 	}
-	note(maps.Keys(g.Resources))
+	note(applyGroupResources(map[string]string{}, g.Resources))
 	if text := g.RayStartParams["resources"]; text != "" {
-		note(maps.Keys(parseCustom(text)))
+		note(parseCustom(text))
 	}
 	if label := declaredLabels(g)[models.Label]; label != "" {
 		found = append(found, label)
 	}
 	if len(found) == 0 {
-		return ""
+		return g.Template.Labels[models.Label] // Ray does not read the labels of a pod, but the fit check does.
 	}
 	// A100-80G narrows A100 down. A group that claims different models wants to take the work for all of them, and has named none.
 	if model := slices.Max(found); model == slices.Min(found) || strings.HasPrefix(model, slices.Min(found)+"-") {
@@ -41,8 +39,17 @@ func GPUModelOf(g *rayv1.WorkerGroupSpec) string {
 	return ""
 }
 
-// GPUModelOfPod returns the model that the worker group of a pod names, or "" if it names none. The cluster may be nil.
+// headAsGroup returns the fields that the head has in common with a worker group, because it can have GPUs too.
+func headAsGroup(spec *rayv1.RayClusterSpec) *rayv1.WorkerGroupSpec {
+	h := &spec.HeadGroupSpec
+	return &rayv1.WorkerGroupSpec{GroupName: HeadGroup, Labels: h.Labels, Resources: h.Resources, RayStartParams: h.RayStartParams, Template: h.Template}
+}
+
+// GPUModelOfPod returns the model that the group of a pod names, or "" if it names none. The cluster may be nil.
 func GPUModelOfPod(rc *rayv1.RayCluster, p *corev1.Pod) string {
+	if rc != nil && p.Labels[NodeTypeLabel] == string(rayv1.HeadNode) {
+		return GPUModelOf(headAsGroup(&rc.Spec))
+	}
 	for k := 0; rc != nil && k < len(rc.Spec.WorkerGroupSpecs); k++ {
 		if g := &rc.Spec.WorkerGroupSpecs[k]; g.GroupName == p.Labels[GroupLabel] {
 			return GPUModelOf(g)

@@ -54,10 +54,14 @@ func Mistakes(o runtime.Object) []string {
 }
 
 func unknownModels(spec *rayv1.RayClusterSpec) (warnings []string) {
-	for k := 0; spec != nil && k < len(spec.WorkerGroupSpecs); k++ {
-		g := &spec.WorkerGroupSpecs[k]
+	if spec == nil {
+		return nil
+	}
+	groups := append([]rayv1.WorkerGroupSpec{*headAsGroup(spec)}, spec.WorkerGroupSpecs...)
+	for k := range groups {
+		g := &groups[k]
 		if model := GPUModelOf(g); model != "" && !models.IsKnown(model) {
-			warnings = append(warnings, fmt.Sprintf("worker group %.63q may get any GPU, because capmgr does not know the model %.63q: "+
+			warnings = append(warnings, fmt.Sprintf("group %.63q may get any GPU, because capmgr does not know the model %.63q: "+
 				"use a node selector, or one of %s", g.GroupName, model, strings.Join(models.Known(), ", ")))
 		}
 	}

@@ -45,7 +45,7 @@ func HeadTemplate(rc *rayv1.RayCluster) *corev1.Pod {
 	}
 	addCollector(rc, p)
 	snapshot.SetDefaultRequests(&p.Spec)
-	return p
+	return WithGPUModel(p, GPUModelOf(headAsGroup(&rc.Spec)))
 }
 
 // WorkerTemplate returns a pod that KubeRay creates for the i-th worker group, as far as it matters for scheduling.
