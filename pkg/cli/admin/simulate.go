@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -64,6 +65,8 @@ For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 			setLogger(errorsOnly)
 			if o.snapshot != "" && !cmd.Flags().Changed("config") {
 				o.config = "" // Use the snapshot's configuration.
+			} else if _, err := os.Stat(o.config); err != nil && !cmd.Flags().Changed("config") {
+				return errors.New("a simulation needs node groups: pass --snapshot, or --config with a file such as docs/simulate/config.yaml")
 			}
 			o.warnings = cmd.ErrOrStderr()
 			return o.run(cmd.Context(), cmd.OutOrStdout())

@@ -30,7 +30,8 @@ var restrictions = []restriction{
 	queueSetting("the monthly budget", func(q *queuev2.Queue) { delete(q.Annotations, v1alpha1.MaxMonthlyCostAnnotation) }),
 	queueSetting("the annotation "+v1alpha1.ScalingAnnotation, func(q *queuev2.Queue) {
 		if q.Annotations[v1alpha1.ScalingAnnotation] != "" {
-			q.Annotations[v1alpha1.ScalingAnnotation] = "{}" // Without the annotation, the queue might buy nothing.
+			// Without the annotation, the queue might buy nothing. To be valid, it needs a limit, so it gets one that no trace reaches.
+			q.Annotations[v1alpha1.ScalingAnnotation] = "{maxNewNodesPerHour: 1000000000}"
 		}
 	}),
 	queueSetting("the limit", func(q *queuev2.Queue) {

@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"testing"
+
+	"github.com/capmgr/capmgr/pkg/simulate/replay"
+)
+
+// The column without limits must be what the user gets by removing them from the files.
+func TestSimulateWithoutTheLimitsOfAQueue(t *testing.T) {
+	trace := tempFile(t, "JobID|Account|Submit|Elapsed|AllocTRES\n"+
+		"1|research|2026-03-01T10:00:00|02:00:00|gres/gpu=4,node=4\n2|research|2026-03-01T11:00:00|02:00:00|gres/gpu=4,node=4\n")
+	simulate := func(annotations string) (c replay.Comparison) {
+		queue := `{apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: research, annotations: {` + annotations + `}},
+  spec: {resources: {gpu: {quota: 4, limit: -1}, cpu: {quota: -1, limit: -1}, memory: {quota: -1, limit: -1}}}}`
+		out := prints(t, "simulate -o json --trace "+trace+" --config example/config.yaml --queues "+tempFile(t, "---\n"+queue))
+		if err := json.Unmarshal([]byte(out), &c); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		return c
+	}
+	free := simulate("")
+	want := cmp.Or(free.Unrestricted, free.Systems[0])
+	for annotation, name := range map[string]string{
+		`capmgr.io/scaling: "{maxHourlyCost: 6}"`: "the annotation capmgr.io/scaling of queue research",
+		`capmgr.io/max-monthly-cost: "1"`:         "the monthly budget of queue research",
+	} {
+		c := simulate(annotation)
+		if !slices.Contains(c.Restrictions, name) {
+			t.Fatalf("%s is not among %q", name, c.Restrictions)
+		}
+		if got := c.Unrestricted; got.Unfinished > 0 || got.MeanWait != want.MeanWait {
+			t.Errorf("without %s, %d jobs never finish, and the mean wait is %v instead of %v", name, got.Unfinished, got.MeanWait, want.MeanWait)
+		}
+	}
+}
+
+func TestSimulateAsksForAConfiguration(t *testing.T) {
+	prints(t, "simulate --trace ../../../docs/simulate/teams.csv", "--config", "--snapshot")
+}
