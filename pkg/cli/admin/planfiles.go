@@ -56,6 +56,9 @@ func (o localPlan) tryFiles(cmd *cobra.Command, withoutNodePools error) error {
 		return err
 	}
 	rest := slices.DeleteFunc(slices.Clone(all), func(u *unstructured.Unstructured) bool { return karpenter.DescribesNodes(u) || isQueue(u) })
+	if len(rest) == 0 && slices.ContainsFunc(all, karpenter.DescribesNodes) {
+		return errors.New("there is nothing to run on these nodes: pass a workload with another --filename, such as examples/gang-job.yaml")
+	}
 	if len(rest) == 0 { // The error for files without a workload names what they have instead.
 		rest = all
 	}
@@ -109,7 +112,7 @@ type assumedCluster struct {
 func (c *assumedCluster) addNodeGroups(ctx context.Context, files *karpenter.Files, configFile string) (err error) {
 	c.assumptions = append([]string{
 		"the cluster has no nodes, no other workloads and no DaemonSets",
-		"AWS has capacity, and charges its on-demand prices of " + catalog.PriceRegion + " unless the configuration has others",
+		"AWS has capacity, and charges its on-demand prices of " + catalog.PriceRegion + ", also for Spot nodes, unless the configuration has others",
 	}, files.Assumptions...)
 	if configFile == "" {
 		c.Config, err = configWithoutLimits(ctx, files)

@@ -41,6 +41,7 @@ func TestPlanWithoutACluster(t *testing.T) {
 
 	prints(t, command+service+" -f "+tempFile(t, strings.Replace(class, "300Gi", `"1e999999999"`, 1)), "out of range")
 	prints(t, "plan --no-cluster -f "+service, "needs a NodePool")
+	prints(t, command+tempFile(t, class), "pass a workload with another --filename")
 	prints(t, command+service+" -f "+tempFile(t, strings.Replace(class, "/v1", "/v1beta1", 1)), "apiVersion must be")
 	prints(t, command+service+" --snapshot ../../../docs/simulate/cluster.json", "nodepool/gpu (to try it")
 }
@@ -58,4 +59,21 @@ func TestPlanFollowsTheRequestedWorkers(t *testing.T) {
 	try("replicas: 1", "replicas: 3", "2 of 3 would run in about 4m", "Costs     $11.344/h", later)
 	try("cpu: 40", "cpu: 48", "none of its workers", unknown)
 	try("replicas: 1", "replicas: 0", "It would run at once")
+}
+
+func TestPlanNamesTheLimitOfANodePool(t *testing.T) {
+	newHome(t)
+	const nodePool = `
+apiVersion: karpenter.sh/v1
+kind: NodePool
+metadata: {name: gpu}
+spec:
+  limits: {nvidia.com/gpu: 2}
+  template:
+    spec:
+      nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: gpu}
+      requirements: [{key: karpenter.k8s.aws/instance-family, operator: In, values: [g5]}]
+`
+	prints(t, "plan -f "+tempFile(t, nodePool)+" -f "+tempFile(t, autoscaledService), "wants 1 replica of",
+		"at most 0 nodes under limits.nvidia.com/gpu of NodePool gpu")
 }

@@ -163,6 +163,9 @@ func allowanceText(l *limits.Exceeded) message.Text {
 	whose, nodes := payer(l.Queue), plan.Count(int(l.Allowed), "node")
 	switch l.Kind {
 	case limits.MaxNodesOfGroup:
+		if l.ProviderLimit != "" { // Nobody has written this number of nodes anywhere.
+			return message.Format("node group %s may have at most %s under %s", l.Group.Name, nodes, l.ProviderLimit)
+		}
 		return message.Format("node group %s may have at most %s", l.Group.Name, nodes)
 	case limits.MaxNodesOfQueue:
 		return message.Format("%s may have at most %s of %s", whose, nodes, l.Group.Name)

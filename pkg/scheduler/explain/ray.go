@@ -24,8 +24,8 @@ func (x *Explainer) addRayWork(o *facts.Outcome, s *plan.Status) {
 	}
 	if o.Next == nil {
 		for _, c := range o.Capped {
-			s.Message = s.Message.Then("Ray's autoscaler wants %d replicas of group %s, but may have only %d: %s",
-				c.Wanted, c.WorkerGroup, c.Granted, c.Why)
+			s.Message = s.Message.Then("Ray's autoscaler wants %s of group %s, but may have only %d: %s",
+				plan.Count(c.Wanted, "replica"), c.WorkerGroup, c.Granted, c.Why)
 			if s.Advice.IsZero() {
 				_, s.Advice = x.nextSteps(o.Gang, c.Result)
 			}
