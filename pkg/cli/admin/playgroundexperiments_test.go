@@ -56,8 +56,10 @@ var stories = map[string]func(p testPlayground, page string){
 		p.shows(page, "WaitingForNodes", "Requested 4 x g5-xlarge for finetune", "Booting")
 		p.commandsAgree()
 		p.pass(5 * time.Minute)
-		p.shows(page, "Started finetune on 4 GPUs", "In use", "4 of 4")
-		p.pass(9 * time.Minute)
+		p.shows(page, "Started finetune on 4 GPUs", "In use", "4 of 4", "Its queue has no guaranteed GPUs")
+		p.pass(7 * time.Minute) // The job has just ended, and KubeRay has not deleted its pods yet.
+		p.lacks("/ui/", "still holds")
+		p.pass(2 * time.Minute)
 		p.shows(page, "Finished", "idle, to be terminated at")
 		p.pass(6 * time.Minute) // At the default speed, 40 seconds have passed.
 		p.shows(page, "Terminated", "Total cost $0.84", "booting nodes")
@@ -105,6 +107,9 @@ func TestButtons(t *testing.T) {
 				p.shows("/ui/", e.Title+" "+e.Effect+" Try it")
 				p.lacks("/ui/", "To start again")
 				stories[e.ID](p, p.press(e.ID))
+				if e.ID == first.ID { // Even a moment's alarm would replace the date with a time of today.
+					p.shows("/ui/", "Healthy since Oct")
+				}
 				p.commandsAgree()
 			}
 			p.shows("/ui/", "To start again")

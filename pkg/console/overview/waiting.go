@@ -300,10 +300,13 @@ func (f *finder) checkIdleCluster(g *snapshot.Gang) {
 	f.add("idle/"+string(g.ID), p)
 }
 
+// cleanupTime is how long an operator may take to delete the pods of a finished workload.
+const cleanupTime = 2 * time.Minute
+
 // checkFinished reports a workload that has finished and whose pods still hold GPUs.
 func (f *finder) checkFinished(g *snapshot.Gang) {
 	gpus, hourly := f.heldBy(g)
-	if gpus == 0 {
+	if gpus == 0 || f.Snapshot.Now.Sub(g.End.At) < cleanupTime {
 		return
 	}
 	p := finding{

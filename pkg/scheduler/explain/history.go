@@ -74,7 +74,10 @@ func (x *Explainer) addBorrowing(o *facts.Outcome, s *plan.Status) {
 	for _, c := range o.Bind {
 		gpus += c.Pod.Request.MilliGPU
 	}
-	if gpus > 0 && gpus*10 >= quota {
+	switch {
+	case gpus > 0 && quota == 0:
+		s.Message = s.Message.Then("Its queue has no guaranteed GPUs, so other queues may preempt it")
+	case gpus > 0 && gpus*10 >= quota:
 		s.Message = s.Message.Then("Its queue is over its quota of %s, so other queues may preempt it", snapshot.GPU.Format(quota))
 	}
 }
