@@ -122,7 +122,7 @@ func (c *Cache) advance(now time.Time) {
 	c.memory.AddRelocations(s)
 	s.Promises = c.memory.Promises
 	c.memory.AddShortLivedPods(s)
-	s.InTransit, s.Patience = c.memory.InTransit, c.patience()
+	s.InTransit, s.Shortfalls, s.Patience = c.memory.InTransit, c.memory.Shortfalls, c.patience()
 
 	// Node groups include the history of their purchases.
 	groups := c.newGroupBuilder(s, requests)

@@ -53,7 +53,7 @@ func Of(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
 	case g.FailedStarts != nil && g.Health != snapshot.Running:
 		return Verdict{Symptom: FailedToStart, Reason: g.FailedStarts.Last.Reason, Pod: g.FailedStarts.Last.Pod, Alerts: true}
 	case status.Reason == plan.Running && !status.Obstacle.WaitsForItself:
-		return ofRunning(g, status)
+		return ofRunning(s, g, status)
 	}
 	return ofWaiting(s, g, status)
 }
@@ -63,7 +63,7 @@ func IsStoppedOnPurpose(g *snapshot.Gang) bool {
 	return g.Deleted || g.End != nil || (g.Suspended && !g.Ray.SuspendedByCapmgr)
 }
 
-func ofRunning(g *snapshot.Gang, status *plan.Status) Verdict {
+func ofRunning(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
 	switch o, d := &status.Obstacle, g.Delay; {
 	case o.ToRecovery != "":
 		return Verdict{Symptom: CannotRecover, Reason: string(o.ToRecovery), Alerts: g.Invalid == ""}
@@ -74,7 +74,7 @@ func ofRunning(g *snapshot.Gang, status *plan.Status) Verdict {
 	case o.ToUpdate != "":
 		return Verdict{Symptom: CannotUpdate, Reason: string(o.ToUpdate)}
 	case o.ToGrowth != "":
-		return Verdict{Symptom: LacksPods, Reason: string(o.ToGrowth)}
+		return Verdict{Symptom: LacksPods, Reason: string(o.ToGrowth), Alerts: !MayLast(o.ToGrowth) && lengthOfShortfall(s, g) > s.Patience}
 	}
 	return Verdict{}
 }

@@ -31,6 +31,8 @@ type Snapshot struct {
 	Patience time.Duration
 	// InTransit has the time since which each gang has been starting or stopping, according to the earlier plans. It affects no decision.
 	InTransit map[GangID]time.Time
+	// Shortfalls has the running gangs that have recently failed to get a further pod. It affects no decision either.
+	Shortfalls map[GangID]Shortfall
 
 	Nodes            []*Node            // Nodes is sorted by name.
 	Gangs            []*Gang            // Gangs is sorted by ID.

@@ -208,4 +208,5 @@ func (m *Memory) recordTransits(p *plan.Plan, decided func(snapshot.GangID) *sna
 		}
 	}
 	m.InTransit = inTransit
+	m.Shortfalls = health.ShortfallsAfter(m.Shortfalls, p)
 }

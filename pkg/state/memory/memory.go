@@ -118,6 +118,8 @@ type Observations struct {
 	FormerOwners map[types.UID]snapshot.ObjectRef `json:"formerOwners,omitempty"`
 	// InTransit is the field of the same name in snapshot.Snapshot. The map is replaced and never modified.
 	InTransit map[snapshot.GangID]time.Time `json:"inTransit,omitempty"`
+	// Shortfalls is kept in the same way.
+	Shortfalls map[snapshot.GangID]snapshot.Shortfall `json:"shortfalls,omitempty"`
 	// BusyHeads has the HeadBusySince of each Ray head that is busy.
 	BusyHeads map[snapshot.GangID]time.Time `json:"busyHeads,omitempty"`
 
