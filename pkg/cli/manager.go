@@ -113,6 +113,9 @@ func (t *leaderTransport) prepare(r *http.Request) *http.Request {
 	return out
 }
 
+// ErrNoManager means that there is no manager to ask.
+var ErrNoManager = errors.New("no pod of capmgr runs")
+
 type dialFunc func(ctx context.Context, network, address string) (net.Conn, error)
 
 // dialers returns a way to connect to each replica that may be the leader.
@@ -141,8 +144,7 @@ func (t *leaderTransport) dialers(ctx context.Context) ([]dialFunc, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, fmt.Errorf("no pod of capmgr runs in namespace %s; --manager-namespace names another one",
-			t.namespace)
+		return nil, fmt.Errorf("%w in namespace %s; --manager-namespace names another one", ErrNoManager, t.namespace)
 	}
 	return out, nil
 }

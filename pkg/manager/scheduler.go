@@ -49,6 +49,7 @@ func (r replica) addScheduler(cluster *clusterState, recorder *ledger.Recorder, 
 		Snapshot: func(now time.Time) *simulate.ClusterSnapshot { return cluster.snapshot(now) },
 	}
 	pages.snapshot = func() *simulate.ClusterSnapshot { return cluster.snapshot(time.Now()) }
+	pages.routes.HandleFunc("POST "+LiveStatePath, pages.forDoctor(func(context.Context) any { return cluster.liveState(time.Now()) }))
 	pages.Advise = (&advisor.Advisor{Config: config, Snapshot: estimator.Snapshot, Now: time.Now}).Advise
 	pages.PodlessWorkloads = cluster.cache.PodlessWorkloads
 	metrics.WatchPodless(cluster.cache.PodlessWorkloads)

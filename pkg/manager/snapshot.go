@@ -100,7 +100,7 @@ func readCluster(ctx context.Context, config *v1alpha1.Config, rc *rest.Config, 
 	return use(cluster)
 }
 
-// snapshot returns what a manager would know if it started now. The objects come from the informers' stores.
+// snapshot returns what this process knows about the cluster. The objects come from the informers' stores.
 func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 	s := &simulate.ClusterSnapshot{
 		Time:       now,
@@ -111,6 +111,7 @@ func (c *clusterState) snapshot(now time.Time) *simulate.ClusterSnapshot {
 		SavedState: c.cache.SavedState(now),
 		PastUsage:  c.pastUsage.Load(),
 		NodeClaims: c.cache.NodeClaims(),
+		Reports:    c.cache.Reports(),
 	}
 	known := map[types.UID]bool{} // Some kinds have two informers, so objects are deduplicated.
 	for _, store := range c.stores {

@@ -42,6 +42,7 @@ func (s *ClusterSnapshot) NewWorld(config *v1alpha1.Config, checker *fit.Checker
 	}
 	w.manager.books.inherited, w.manager.autoscaler, w.manager.nodeClaims = s.PastUsage, s.Autoscaler, s.NodeClaims
 	w.startManager(s.SavedState)
+	w.restoreReports(s.Reports)
 	// Until something changes, the manager sees exactly what the real cloud has listed.
 	w.manager.cache.SetGroups(s.observed(w))
 	return w, nil
@@ -60,7 +61,7 @@ func (s *ClusterSnapshot) observed(w *World) (all []cloud.NodeGroup) {
 	return all
 }
 
-// ClusterSnapshot returns what a manager that started now would know about the World.
+// ClusterSnapshot returns what the manager knows about the World.
 func (w *World) ClusterSnapshot() *ClusterSnapshot {
 	s := &ClusterSnapshot{
 		Time:       w.Now,
@@ -70,6 +71,7 @@ func (w *World) ClusterSnapshot() *ClusterSnapshot {
 		SavedState: w.manager.cache.SavedState(w.Now),
 		PastUsage:  w.manager.books.pastUsage(w.Now),
 		NodeClaims: w.manager.nodeClaims,
+		Reports:    w.manager.cache.Reports(),
 	}
 	for _, o := range w.Objects.Objects() {
 		s.Objects = append(s.Objects, o)
@@ -169,11 +171,6 @@ func (w *World) restore(o runtime.Object) {
 	case *rayv1.RayCluster:
 		readFieldAnnotations(o)
 		w.Restore(o)
-	case *v1alpha1.GPUNode:
-		// The report of a healthy node only says which pods use its GPUs, and simulated pods would never be among them.
-		if o.Problem != "" {
-			w.Restore(o)
-		}
 	case store.Object:
 		w.Restore(o)
 	}

@@ -18,11 +18,12 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/state/memory"
 )
 
-// ClusterSnapshot holds everything that a manager would know if it started at the given time: the configuration, the objects of the
-// cluster, the node groups, and the saved state of the previous manager.
+// ClusterSnapshot holds everything that a manager knows at the given time: the configuration, the objects of the cluster, the node groups,
+// its memory, and what has been reported to it.
 type ClusterSnapshot struct {
 	Time    time.Time
 	Version string // Version is the version of capmgr that took the snapshot.
@@ -33,6 +34,8 @@ type ClusterSnapshot struct {
 	NodeGroups []cloud.NodeGroup
 	Autoscaler string // Autoscaler names the autoscaler that was found in the cluster. It may be empty.
 	SavedState memory.Memory
+	// Reports is empty if no manager could be asked.
+	Reports state.Reports
 	// PastUsage is nil if the cluster has no ledger, or if the ledger could not be read.
 	PastUsage *snapshot.PastUsage
 	// NodeClaims has what Karpenter says about the ends of its nodes, by their names.
@@ -55,6 +58,7 @@ type snapshotFile struct {
 	PastUsage  *snapshot.PastUsage `json:"pastUsage,omitempty"`
 
 	NodeClaims map[string]cloud.NodeClaim `json:"nodeClaims,omitempty"`
+	Reports    state.Reports              `json:"reports,omitzero"`
 
 	// TiedNodeGroups has the field of that name for each queue, which the configuration does not encode. See scalingsOf.
 	TiedNodeGroups map[string][]string `json:"tiedNodeGroups,omitempty"`
@@ -89,6 +93,7 @@ func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
 		SavedState: s.SavedState,
 		PastUsage:  s.PastUsage,
 		NodeClaims: s.NodeClaims,
+		Reports:    s.Reports,
 	}
 	file.TiedNodeGroups = map[string][]string{}
 	for queue, scaling := range scalingsOf(s.Config) {
@@ -176,7 +181,7 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 	}
 	s := &ClusterSnapshot{
 		Time: file.Time, Version: file.Version, Autoscaler: file.Autoscaler, SavedState: file.SavedState, PastUsage: file.PastUsage,
-		NodeClaims: file.NodeClaims,
+		NodeClaims: file.NodeClaims, Reports: file.Reports,
 	}
 	var err error
 	if s.Config, _, err = v1alpha1.ParseConfig(file.Config); err != nil {

@@ -34,6 +34,8 @@ type World struct {
 	manager *manager
 	// events outlast a manager, because the API server keeps them.
 	events []corev1.Event
+	// reportsExpireAt is zero unless the World still has the reports of a snapshot.
+	reportsExpireAt time.Time
 }
 
 // New returns a World without objects. groups must have every node group of the configuration.
@@ -119,10 +121,14 @@ func (w *World) startManager(saved memory.Memory) {
 }
 
 // Snapshot returns the cluster as the manager sees it now.
-func (w *World) Snapshot() *snapshot.Snapshot { return w.manager.snapshot(w.Now) }
+func (w *World) Snapshot() *snapshot.Snapshot {
+	w.expireReports()
+	return w.manager.snapshot(w.Now)
+}
 
 // Decide returns the plan for the current state.
 func (w *World) Decide() *plan.Plan {
+	w.expireReports()
 	if w.hasExternalGroups() {
 		w.Snapshot() // The cache finds out here which nodes have arrived.
 		w.recordArrivals()

@@ -17,8 +17,8 @@ import (
 type podWarnings struct {
 	containers.Events
 
-	// refusal is why the cluster's autoscaler adds no node for the pod.
-	refusal string
+	// Refusal is why the cluster's autoscaler adds no node for the pod.
+	Refusal string `json:"refusal,omitempty"`
 }
 
 // usualDelay is how long a pod may wait for its containers or for an autoscaler before its events are worth reading.
@@ -76,8 +76,8 @@ func (c *podCache) observeEvent(event *corev1.Event) (hasChanged bool) {
 		return false
 	}
 	w.Add(event)
-	if isRefusal(event) && w.refusal == "" {
-		w.refusal = containers.Clean(event.Message)
+	if isRefusal(event) && w.Refusal == "" {
+		w.Refusal = containers.Clean(event.Message)
 	}
 	if w == c.warnings[uid] {
 		return false
@@ -141,7 +141,7 @@ func (b *gangBuilder) setAutoscalerRefusal(g *snapshot.Gang) {
 			return
 		}
 		if p.Node == "" {
-			g.AutoscalerRefusal = b.pods.warnings[p.Object.UID].refusal
+			g.AutoscalerRefusal = b.pods.warnings[p.Object.UID].Refusal
 		}
 	}
 }

@@ -3,6 +3,7 @@ package e2e
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -19,7 +20,11 @@ func (s *testEnv) checkAbandonedInstances(t *testing.T, manager *stack.Manager, 
 	text, err := os.ReadFile(s.ConfigPath())
 	noError(t, err)
 	noError(t, os.WriteFile(config, regexp.MustCompile(".*"+group+".*").ReplaceAll(text, nil), 0o600))
-	s.runCapmgr(t, 0, nil, "snapshot", "--config", s.ConfigPath(), "-o", snapshot)
+	take := exec.CommandContext(t.Context(), filepath.Join(s.Root, "_output", "bin", "capmgr"), "snapshot", "--config", s.ConfigPath(), "-o", snapshot)
+	take.Env = append(s.AdminEnvironment(), "CAPMGR_MANAGER_ADDRESS="+manager.UI)
+	if warnings, err := take.CombinedOutput(); err != nil || len(warnings) > 0 {
+		t.Fatalf("take a snapshot with the state of the running manager: %v: %s", err, warnings)
+	}
 	noError(t, manager.Stop(t.Context()))
 	next, err := s.LaunchProgram(t.Context(), stack.ManagerProcess+"-next", filepath.Join(s.Root, "_output", "bin", "capmgr"),
 		"--config="+config, "--ui-bind-address="+manager.UI, "--leader-elect=false")

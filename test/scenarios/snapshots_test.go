@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"bytes"
-	"regexp"
 	"slices"
 	"testing"
 	"time"
@@ -16,14 +15,8 @@ import (
 
 var snapshotScheme = kube.NewScheme()
 
-// reportsActivity matches the events after which Ray heads or GPUs report to the manager. A snapshot cannot read these reports.
-var reportsActivity = regexp.MustCompile(`(?m)^(activity|install-agent|run-job)\b`)
-
 // checkSnapshot checks that a snapshot file leads to the same plan, word for word, as the manager that it was taken from.
 func checkSnapshot(t *testing.T, s *scenario) {
-	if reportsActivity.Match(s.files[eventsFile]) {
-		return
-	}
 	live, scheme := s.world.World, snapshotScheme
 	live.SetStartEstimates(nil) // The commands compute these from the snapshot.
 	// A file has whole seconds, like the API server. The simulation has finer times, so a timer that is just ending would differ.

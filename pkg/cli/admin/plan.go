@@ -164,7 +164,7 @@ func (o localPlan) read(ctx context.Context) (*simulate.ClusterSnapshot, *v1alph
 		if err != nil {
 			return nil, nil, err
 		}
-		s, err := manager.ReadSnapshot(ctx, loaded, rc)
+		s, err := takeSnapshot(ctx, loaded, rc)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -25,7 +25,8 @@ func newSnapshotCommand() *cobra.Command {
 		Use:   "snapshot",
 		Short: "Save the state of the cluster to a file, for bug reports and experiments",
 		Long: `Saves everything that capmgr's decisions depend on in one file: the objects that it reads from the cluster, the node
-groups in the cloud, and the configuration. The commands plan, explain and simulate read that file with --snapshot.
+groups in the cloud, the configuration, and what the running manager has observed. The commands plan, explain and
+simulate read that file with --snapshot.
 
 The file is meant to be attached to bug reports. It contains names, labels and images. It leaves out Secrets, ConfigMaps,
 environment variables, commands, and the annotations of other tools.`,
@@ -37,7 +38,7 @@ environment variables, commands, and the annotations of other tools.`,
 		"output", "o", "-", "file to write, compressed if its name ends with .gz; - is standard output")
 	return runWithCluster(cmd, func(config *v1alpha1.Config, rc *rest.Config) error {
 		terminal.SetProgress(readingCluster)
-		s, err := manager.ReadSnapshot(cmd.Context(), config, rc)
+		s, err := takeSnapshot(cmd.Context(), config, rc)
 		if err != nil {
 			return err
 		}

@@ -64,53 +64,55 @@ func (w *Warning) Update(other Warning) {
 
 // Events holds what only the events of a pod say. They may be added repeatedly.
 type Events struct {
-	newest, setup, attach Warning
-	// attachedAt is when the volume in attach was attached after all.
-	attachedAt time.Time
-	// progress is the latest event about a pull. The kubelet pulls only when the pod has its address, volumes and devices.
-	progress        Warning
-	failedPull      Warning
-	firstFailedPull time.Time
+	Newest Warning `json:"newest,omitzero"`
+	Setup  Warning `json:"setup,omitzero"`
+	Attach Warning `json:"attach,omitzero"`
+	// AttachedAt is when the volume in Attach was attached after all.
+	AttachedAt time.Time `json:"attachedAt,omitzero"`
+	// Progress is the latest event about a pull. The kubelet pulls only when the pod has its address, volumes and devices.
+	Progress        Warning   `json:"progress,omitzero"`
+	FailedPull      Warning   `json:"failedPull,omitzero"`
+	FirstFailedPull time.Time `json:"firstFailedPull,omitzero"`
 }
 
 // Add takes one event into account.
 func (e *Events) Add(event *corev1.Event) {
 	w := WarningOf(event)
 	if event.Type == corev1.EventTypeWarning && event.Reason != "FailedScheduling" {
-		e.newest.Update(w)
+		e.Newest.Update(w)
 	}
 	switch event.Reason {
 	case FailedMount, "FailedMapVolume", "FailedCreatePodSandBox", "NetworkNotReady", "FailedPrepareDynamicResources":
-		e.setup.Update(w)
+		e.Setup.Update(w)
 	case failedAttach:
-		e.attach.Update(w)
+		e.Attach.Update(w)
 	case attached:
-		if _, volume, _ := strings.Cut(w.Message, "for volume "); strings.Contains(e.attach.Message, strings.TrimSpace(volume)) {
-			e.attachedAt = w.At
+		if _, volume, _ := strings.Cut(w.Message, "for volume "); strings.Contains(e.Attach.Message, strings.TrimSpace(volume)) {
+			e.AttachedAt = w.At
 		}
 	case pulling, pulled:
-		e.progress.Update(w)
+		e.Progress.Update(w)
 	case "Failed":
-		e.failedPull.Update(w)
-		if e.firstFailedPull.IsZero() || w.At.Before(e.firstFailedPull) {
-			e.firstFailedPull = w.At
+		e.FailedPull.Update(w)
+		if e.FirstFailedPull.IsZero() || w.At.Before(e.FirstFailedPull) {
+			e.FirstFailedPull = w.At
 		}
 	}
 }
 
 // NewestWarning returns the latest warning, unless the pod has made progress since.
 func (e *Events) NewestWarning() Warning {
-	if e.progress.At.After(e.newest.At) {
+	if e.Progress.At.After(e.Newest.At) {
 		return Warning{}
 	}
-	return e.newest
+	return e.Newest
 }
 
 // IsPullingAgain reports whether a pull has begun after the last failure. The kubelet keeps the old error in the status of the container
 // for the whole of that attempt.
 func (e *Events) IsPullingAgain() bool {
-	failedAt := e.failedPull.At
-	return !failedAt.IsZero() && e.progress.At.After(failedAt) && failedAt.Sub(e.firstFailedPull) < hopelessPulls
+	failedAt := e.FailedPull.At
+	return !failedAt.IsZero() && e.Progress.At.After(failedAt) && failedAt.Sub(e.FirstFailedPull) < hopelessPulls
 }
 
 // SetupError returns why a pod that is being created has no address, volume or device, and the time from which that counts as an error.
@@ -119,11 +121,11 @@ func (e *Events) SetupError(bound time.Time) (_ Error, from time.Time) {
 	errorOf := func(w Warning) snapshot.PodError {
 		return snapshot.PodError{Kind: snapshot.SetupError, Reason: w.Reason, Message: w.Message}
 	}
-	if w := e.setup; w.At.After(e.progress.At) && (lacksObject(w) || w.At.Sub(bound) >= setupGrace) {
+	if w := e.Setup; w.At.After(e.Progress.At) && (lacksObject(w) || w.At.Sub(bound) >= setupGrace) {
 		return Error{errorOf(w), w.At, w.At.Add(eventLifetime)}, time.Time{}
 	}
 	// A volume that is in use elsewhere is reported only once, so that error holds until something shows the opposite.
-	if w := e.attach; w.At.After(e.progress.At) && w.At.After(e.attachedAt) {
+	if w := e.Attach; w.At.After(e.Progress.At) && w.At.After(e.AttachedAt) {
 		return Error{PodError: errorOf(w)}, bound.Add(attachGrace)
 	}
 	return Error{}, time.Time{}

@@ -15,6 +15,9 @@ func Explain(err error) string {
 	if err == nil {
 		return ""
 	}
+	if stored, is := errors.AsType[*StoredError](err); is {
+		return stored.Message
+	}
 	var missing NoCredentials
 	s, answered := statusOf(err)
 	switch {
@@ -38,14 +41,37 @@ func Explain(err error) string {
 // Obstacle returns the message of Explain, with a remedy, if a setting keeps capmgr from reaching a head. It returns "" if the next
 // poll may succeed. isolated says that the RayCluster has a network policy for incoming connections.
 func Obstacle(err error, isolated bool) string {
-	var missing NoCredentials
 	switch why := Explain(err); {
-	case errors.As(err, &missing), Denied(err): // Unsupported is left out, because a proxy without a route gives the same answer.
+	case lacksAccess(err): // Unsupported is left out, because a proxy without a route gives the same answer.
 		return why
 	case isolated && (why == timedOut || why == unreachable):
 		return why + ", and spec.networkPolicy must allow capmgr's pods to connect to it"
 	}
 	return ""
+}
+
+func lacksAccess(err error) bool {
+	if stored, is := errors.AsType[*StoredError](err); is {
+		return stored.LacksAccess
+	}
+	var missing NoCredentials
+	return errors.As(err, &missing) || Denied(err)
+}
+
+// StoredError stands for the error of a poll in a file. Explain and Obstacle say the same about it as about the original.
+type StoredError struct {
+	Message     string `json:"message"`
+	LacksAccess bool   `json:"lacksAccess,omitempty"`
+}
+
+func (e *StoredError) Error() string { return e.Message }
+
+// Store returns the stored form of an error, or nil if there is none.
+func Store(err error) *StoredError {
+	if err == nil {
+		return nil
+	}
+	return &StoredError{Message: Explain(err), LacksAccess: lacksAccess(err)}
 }
 
 // These messages describe a head that does not answer at all.
