@@ -21,7 +21,7 @@ import (
 func (c *Cache) PodlessWorkloads(now time.Time) []*snapshot.Gang {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.Concat(c.jobsWithoutPods(now), c.refusedRayClusters(), c.refusedReplicaSets(now))
+	return slices.Concat(c.jobsWithoutPods(now), c.refusedRayClusters(), c.refusedReplicaSets(now), c.shortStatefulSets(now))
 }
 
 // deniedByCapmgr reports whether the API server's error comes from the chart's policy against GPU pods of other schedulers.
@@ -52,23 +52,44 @@ func (c *Cache) refusedReplicaSets(now time.Time) []*snapshot.Gang {
 		if top == nil || top.ref.Namespace != set.Namespace || now.Sub(failure.LastTransitionTime.Time) < firstPodGrace {
 			continue
 		}
-		ref, queue := top.ref, cmp.Or(ray.Queue(top.labels), ray.Queue(set.Labels))
+		queue := c.queueLabelOf(set, &set.Spec.Template)
 		if c.willSchedule(&set.Spec.Template.Spec, queue) || deniedByCapmgr(failure.Message) {
-			gangs[ref.GangID()] = &snapshot.Gang{
-				ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
-				Queue: c.queueCache.queueFor(ref.Namespace, queue), Created: top.created.Time, PendingSince: failure.LastTransitionTime.Time,
-				GangHealth: snapshot.GangHealth{LastWarning: containers.Clean(failure.Reason + ": " + failure.Message)},
-			}
+			warning := containers.Clean(failure.Reason + ": " + failure.Message)
+			gangs[top.ref.GangID()] = c.podlessGang(top, queue, failure.LastTransitionTime.Time, warning)
 		}
 	}
 	return slices.Collect(maps.Values(gangs))
 }
 
-// observeRefusal keeps a ReplicaSet for as long as it cannot create pods. It ignores other kinds.
+func (c *Cache) podlessGang(o *owner, queueLabel string, since time.Time, warning string) *snapshot.Gang {
+	ref := o.ref
+	return &snapshot.Gang{
+		ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
+		Queue: c.queueCache.queueFor(ref.Namespace, queueLabel), Created: o.created.Time, PendingSince: since,
+		GangHealth: snapshot.GangHealth{LastWarning: warning},
+	}
+}
+
+// queueLabelOf returns the queue label that would apply to the pods of a controller. That of the highest owner wins.
+func (c *Cache) queueLabelOf(controller metav1.Object, template *corev1.PodTemplateSpec) string {
+	queue := cmp.Or(ray.Queue(controller.GetLabels()), ray.Queue(template.Labels))
+	owners, _ := c.ownerCache.lineageOf(controller)
+	for _, o := range owners {
+		queue = cmp.Or(ray.Queue(o.labels), queue)
+	}
+	return queue
+}
+
+// observeRefusal keeps a ReplicaSet or StatefulSet for as long as it does not create its pods. It ignores other kinds.
 func (c *ownerCache) observeRefusal(o metav1.Object) {
-	delete(c.refusedSets, o.GetUID())
-	if set, is := o.(*appsv1.ReplicaSet); is && creationFailureOf(set) != nil {
-		c.refusedSets[set.UID] = set
+	switch set := o.(type) {
+	case *appsv1.StatefulSet:
+		c.observeStatefulSet(set)
+	case *appsv1.ReplicaSet:
+		delete(c.refusedSets, set.UID)
+		if creationFailureOf(set) != nil {
+			c.refusedSets[set.UID] = set
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package state_test
 
 import (
+	"cmp"
+	"strings"
 	"testing"
 	"time"
 
@@ -47,6 +49,57 @@ func TestDeniedDeployment(t *testing.T) {
 	c.Owners(state.ReplicaSet).OnAdd(set, false)
 	if got := c.PodlessWorkloads(noon); len(got) > 0 {
 		t.Errorf("after the correction, got %+v", got)
+	}
+}
+
+func TestDeniedStatefulSet(t *testing.T) {
+	const denial = "create Pod chat-0 in StatefulSet chat failed error: ValidatingAdmissionPolicy 'capmgr-gpu-pods' denied request"
+	for name, test := range map[string]struct {
+		pods, available    int32
+		policy             appsv1.PodManagementPolicyType
+		scheduler, warning string
+		isListed           bool
+	}{
+		"no pod":                       {warning: "exceeded quota", isListed: true},
+		"the second pod is missing":    {pods: 1, available: 1, isListed: true},
+		"the first pod is starting":    {pods: 1},
+		"its pods start in parallel":   {pods: 1, policy: appsv1.ParallelPodManagement, isListed: true},
+		"complete":                     {pods: 2, available: 2},
+		"of another scheduler":         {scheduler: corev1.DefaultSchedulerName, warning: "exceeded quota"},
+		"denied by the chart's policy": {scheduler: corev1.DefaultSchedulerName, warning: denial, isListed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c, later := newTestCluster(t), noon.Add(time.Minute)
+			set := &appsv1.StatefulSet{
+				ObjectMeta: meta("chat", nil, ""),
+				Spec:       appsv1.StatefulSetSpec{Replicas: new(int32(2)), Template: template("1"), PodManagementPolicy: test.policy},
+				Status:     appsv1.StatefulSetStatus{Replicas: test.pods, AvailableReplicas: test.available},
+			}
+			set.Spec.Template.Spec.SchedulerName = cmp.Or(test.scheduler, set.Spec.Template.Spec.SchedulerName)
+			trimmed, _ := state.Trim(set)
+			c.Owners(state.StatefulSet).OnAdd(trimmed, false)
+			if got := c.PodlessWorkloads(noon); len(got) > 0 {
+				t.Errorf("before its controller had time, got %+v", got)
+			}
+			c.Owners(state.StatefulSet).OnAdd(trimmed, false)
+			for _, namespace := range c.NamespacesWithDelayedPods(later) {
+				c.ObserveEvents([]corev1.Event{{
+					ObjectMeta: metav1.ObjectMeta{Namespace: namespace}, InvolvedObject: corev1.ObjectReference{UID: set.UID},
+					Type: corev1.EventTypeWarning, Reason: "FailedCreate", Message: test.warning, LastTimestamp: metav1.NewTime(noon),
+				}})
+			}
+			got := c.PodlessWorkloads(later)
+			if (len(got) == 1) != test.isListed {
+				t.Fatalf("got %+v", got)
+			}
+			if test.isListed && (!got[0].WaitingSince().Equal(noon) || !strings.HasSuffix(got[0].LastWarning, test.warning)) {
+				t.Errorf("it waits since %s, with the warning %q", got[0].WaitingSince(), got[0].LastWarning)
+			}
+			c.Owners(state.StatefulSet).OnDelete(trimmed)
+			if got := c.PodlessWorkloads(later); len(got) > 0 {
+				t.Errorf("after its deletion, got %+v", got)
+			}
+		})
 	}
 }
 

@@ -9,10 +9,9 @@ import (
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// firstPodGrace is how long the Job controller may take to create the first pod of a Job.
+// firstPodGrace is how long a controller may take to create the first of the pods that a workload lacks.
 const firstPodGrace = 30 * time.Second
 
 // jobsWithoutPods returns the Jobs for capmgr whose first pod is overdue.
@@ -23,12 +22,7 @@ func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 		if !awaitsFirstPod(j) || now.Sub(since) < firstPodGrace {
 			continue
 		}
-		queue := ray.Queue(j.Labels)
-		owners, _ := c.ownerCache.lineageOf(j)
-		for _, o := range owners {
-			queue = cmp.Or(ray.Queue(o.labels), queue)
-		}
-		queue = cmp.Or(queue, ray.Queue(j.Spec.Template.Labels))
+		queue := c.queueLabelOf(j, &j.Spec.Template)
 		if !c.willSchedule(&j.Spec.Template.Spec, queue) {
 			continue
 		}

@@ -35,6 +35,9 @@ func (c *Cache) NamespacesWithDelayedPods(now time.Time) []string {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	for _, set := range c.ownerCache.shortSets { // Only an event shows that the chart's policy denies the pods of another scheduler.
+		found[set.Namespace] = true
+	}
 	isDelayed := func(p *snapshot.Pod) bool {
 		if p.Node == "" {
 			return c.podCache.forAutoscalers[p.Object.UID] && now.Sub(p.Created) > usualDelay

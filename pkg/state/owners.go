@@ -31,6 +31,7 @@ type ownerCache struct {
 	watches
 
 	refusedSets map[types.UID]*appsv1.ReplicaSet // These cannot create their pods.
+	shortSets   map[types.UID]*shortSet
 
 	readsLabeledQueues bool // See Cache.ReadLabeledQueues.
 }
@@ -45,6 +46,7 @@ func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
 		watches:  newWatches(),
 
 		refusedSets: map[types.UID]*appsv1.ReplicaSet{},
+		shortSets:   map[types.UID]*shortSet{},
 	}
 }
 

@@ -32,7 +32,12 @@ func Trim(o any) (any, error) {
 		o.Status = appsv1.ReplicaSetStatus{Conditions: o.Status.Conditions}
 	case *appsv1.StatefulSet:
 		o.Annotations = kinds.OwnAnnotations(o.Annotations)
-		o.Spec, o.Status = appsv1.StatefulSetSpec{Selector: o.Spec.Selector}, appsv1.StatefulSetStatus{}
+		template := corev1.PodTemplateSpec{Spec: corev1.PodSpec{SchedulerName: o.Spec.Template.Spec.SchedulerName}}
+		template.Labels = o.Spec.Template.Labels
+		o.Spec = appsv1.StatefulSetSpec{
+			Selector: o.Spec.Selector, Replicas: o.Spec.Replicas, PodManagementPolicy: o.Spec.PodManagementPolicy, Template: template,
+		}
+		o.Status = appsv1.StatefulSetStatus{Replicas: o.Status.Replicas, AvailableReplicas: o.Status.AvailableReplicas}
 	case *metav1.PartialObjectMetadata:
 		o.Annotations = kinds.OwnAnnotations(o.Annotations)
 	}

@@ -41,7 +41,7 @@ func TestTrim(t *testing.T) {
 				ObjectMeta: *full.DeepCopy(), Spec: appsv1.StatefulSetSpec{Selector: selector, Template: template},
 				Status: appsv1.StatefulSetStatus{Replicas: 3},
 			},
-			&appsv1.StatefulSet{ObjectMeta: kept, Spec: appsv1.StatefulSetSpec{Selector: selector}},
+			&appsv1.StatefulSet{ObjectMeta: kept, Spec: appsv1.StatefulSetSpec{Selector: selector}, Status: appsv1.StatefulSetStatus{Replicas: 3}},
 		},
 		"Deployment": {&metav1.PartialObjectMetadata{ObjectMeta: *full.DeepCopy()},
 			&metav1.PartialObjectMetadata{ObjectMeta: kept}},

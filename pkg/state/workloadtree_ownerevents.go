@@ -24,6 +24,7 @@ func (t *workloadTree) Owners(kind string) cache.ResourceEventHandler {
 	}, func(o metav1.Object) {
 		t.change(func() {
 			delete(t.owners.refusedSets, o.GetUID())
+			delete(t.owners.shortSets, o.GetUID())
 			t.deleteOwner(o.GetUID())
 		})
 	})
