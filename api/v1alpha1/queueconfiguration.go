@@ -83,9 +83,9 @@ type Scaling struct {
 	// are being provisioned for it. Default: no limit.
 	MaxHourlyCost *Dollars `json:"maxHourlyCost,omitempty"`
 
-	// MaxMonthlyCost is the budget of the queue in dollars per calendar month (UTC). Once it is spent, capmgr buys no
-	// more nodes for the queue and starts none of its preemptible workloads. Running workloads continue. Default: no
-	// limit.
+	// MaxMonthlyCost is the budget of the queue in dollars per calendar month (UTC). Once it is spent, running
+	// workloads continue and get their lost nodes replaced. capmgr buys no other nodes for the queue, and starts none
+	// of its preemptible workloads. Default: no limit.
 	MaxMonthlyCost *Dollars `json:"maxMonthlyCost,omitempty"`
 
 	// MaxNewNodesPerHour is the maximum number of nodes that are launched for the queue within any 60 minutes,
