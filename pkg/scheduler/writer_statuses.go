@@ -73,7 +73,7 @@ func offerEqualNodes(a, b *snapshot.NodeGroup) bool {
 func (wr *writer) warnOwners() {
 	for _, g := range wr.idle {
 		for _, at := range []time.Time{wr.idlePolicyOf(g).ReportAt(g.Idleness()), g.SuspensionPreventedAt()} {
-			if !at.IsZero() && wr.hasPassed(at) && (g.Status == nil || g.Status.WarningReason != explain.IdleGPUs) {
+			if !at.IsZero() && wr.hasPassed(at) {
 				wr.outcome(g)
 			}
 		}
