@@ -13,11 +13,11 @@ import (
 // kubelet has the settings of an EC2NodeClass that change what a node offers. Newer versions of Karpenter also allow expressions as values.
 // These are not evaluated, so the first node has to show their effect.
 type kubelet struct {
-	MaxPods        any            `json:"maxPods"`
-	PodsPerCore    any            `json:"podsPerCore"`
-	KubeReserved   map[string]any `json:"kubeReserved"`
-	SystemReserved map[string]any `json:"systemReserved"`
-	EvictionHard   map[string]any `json:"evictionHard"`
+	MaxPods        any `json:"maxPods"`
+	PodsPerCore    any `json:"podsPerCore"`
+	KubeReserved   any `json:"kubeReserved"`
+	SystemReserved any `json:"systemReserved"`
+	EvictionHard   any `json:"evictionHard"`
 }
 
 // applyTo returns what a node offers with these settings. A capacity from capmgr's configuration stays as it is.
@@ -48,17 +48,17 @@ func (k *kubelet) applyTo(t cloud.NodeTemplate, instanceType string) cloud.NodeT
 
 func (k *kubelet) reserves(t catalog.InstanceType) catalog.Reserves {
 	r := t.DefaultReserves()
-	if cpu, isSet := quantityOf(k.KubeReserved["cpu"]); isSet {
+	if cpu, isSet := quantityOf(entry(k.KubeReserved, "cpu")); isSet {
 		r.MilliCPU = cpu.MilliValue()
 	}
-	if memory, isSet := quantityOf(k.KubeReserved["memory"]); isSet {
+	if memory, isSet := quantityOf(entry(k.KubeReserved, "memory")); isSet {
 		r.Memory = memory.Value()
 	}
-	cpu, _ := quantityOf(k.SystemReserved["cpu"])
-	memory, _ := quantityOf(k.SystemReserved["memory"])
+	cpu, _ := quantityOf(entry(k.SystemReserved, "cpu"))
+	memory, _ := quantityOf(entry(k.SystemReserved, "memory"))
 	r.MilliCPU, r.Memory = r.MilliCPU+cpu.MilliValue(), r.Memory+memory.Value()
 
-	text, isPercentage := strings.CutSuffix(fmt.Sprint(k.EvictionHard["memory.available"]), "%")
+	text, isPercentage := strings.CutSuffix(fmt.Sprint(entry(k.EvictionHard, "memory.available")), "%")
 	switch threshold, isSet := quantityOf(text); {
 	case !isSet:
 	case !isPercentage:
@@ -74,4 +74,11 @@ func (k *kubelet) reserves(t catalog.InstanceType) catalog.Reserves {
 func quantityOf(value any) (_ resource.Quantity, isSet bool) {
 	q, err := resource.ParseQuantity(fmt.Sprint(value))
 	return q, err == nil
+}
+
+// entry returns nil if the setting is not a map. Since Karpenter 1.15, the API server accepts any value here, and one mistyped class must
+// not keep capmgr from reading the others.
+func entry(setting any, key string) any {
+	entries, _ := setting.(map[string]any)
+	return entries[key]
 }

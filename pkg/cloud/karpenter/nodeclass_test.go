@@ -14,6 +14,7 @@ func TestKubeletSettings(t *testing.T) {
 		"evictionHard: {memory.available: 1Gi}":   {0, 924},
 		"evictionHard: {memory.available: 20%}":   {0, 2931},
 		"maxPods: 110":                            {0, 572},
+		"kubeReserved: 1Gi":                       {},
 		"maxPods: vcpus * 8":                      {},
 	} {
 		inCluster(t, settings, func(c *cluster) {
