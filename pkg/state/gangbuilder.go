@@ -98,10 +98,9 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 	owned := ownedGangs{}
 	for _, cached := range b.index.podsOf(root) {
 		p := b.convert.snapshotPod(cached)
-		if p != nil && p.Terminating {
-			p.LosesNode = b.losesNode(p, cached.published)
-		}
 		if p != nil {
+			p.Terminating = p.Terminating || b.isOfEndedAttempt(cached, cluster)
+			p.LosesNode = p.Terminating && b.losesNode(p, cached.published)
 			p.LabeledQueue = b.labeledQueue(cached)
 		}
 		b.last.publishPod(cached, p)
@@ -144,6 +143,13 @@ func (b *gangBuilder) gangsOf(root types.UID) (gangs []*snapshot.Gang) {
 		}
 	}
 	return append(gangs, b.gangsOfRoot(root, cluster, members, elsewhere)...)
+}
+
+// isOfEndedAttempt reports whether a RayJob has deleted the RayCluster of a pod, and has a new one. That can happen before the garbage
+// collector has deleted the pod, and must not make the job buy a second set of nodes.
+func (b *gangBuilder) isOfEndedAttempt(p *pod, current *rayv1.RayCluster) bool {
+	own := b.ray.clusters[p.owner]
+	return own != nil && own.DeletionTimestamp != nil && current != nil && own != current
 }
 
 // formerOwner returns the workload that has left a Ray pod behind. That is its RayJob if that is known, and otherwise its RayCluster.

@@ -266,7 +266,7 @@ func (w *objects) checkEviction(e plan.Evict) error {
 func (w *objects) checkQueueUsage(p *plan.Plan) error {
 	var errs []error
 	for _, r := range p.Queues {
-		// A manager that has just started cannot know that the pods of a deleted RayCluster belonged to a suspended RayJob.
+		// A manager that has just started cannot know that the pods of a deleted RayCluster belonged to a RayJob.
 		var used, withOrphans snapshot.Resources
 		for _, pod := range w.pods {
 			if pod.Spec.NodeName == "" || terminated(pod) || pod.DeletionTimestamp != nil ||
@@ -276,7 +276,7 @@ func (w *objects) checkQueueUsage(p *plan.Plan) error {
 			if own := p.Queue(w.queueOf(pod)); own.Name != r.Name && own.Invalid != "" {
 				continue // An invalid queue is not part of the tree.
 			}
-			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfSuspendedJob(pod) && !w.isWorkerToDelete(pod) {
+			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfEndedAttempt(pod) && !w.isWorkerToDelete(pod) {
 				used = used.Add(w.usageOf(pod))
 			}
 		}

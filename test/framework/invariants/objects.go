@@ -89,11 +89,15 @@ func (w *objects) ownerQueue(o metav1.Object) string {
 	return cmp.Or(w.ownerQueue(w.owners[ref.UID]), ray.Queue(w.owners[ref.UID].GetLabels()))
 }
 
-// isOfSuspendedJob reports whether a pod only waits for the garbage collector, because its RayJob has been suspended.
-func (w *objects) isOfSuspendedJob(p *corev1.Pod) bool {
+// isOfEndedAttempt reports whether a pod only waits for the garbage collector, because its RayJob has been suspended or has a new cluster.
+func (w *objects) isOfEndedAttempt(p *corev1.Pod) bool {
 	for _, owner := range w.owners {
 		job, isJob := owner.(*rayv1.RayJob)
-		if isJob && job.Spec.Suspend && job.Namespace == p.Namespace && strings.HasPrefix(p.Labels[ray.ClusterLabel], job.Name+"-") {
+		cluster := types.NamespacedName{Namespace: p.Namespace, Name: p.Labels[ray.ClusterLabel]}
+		if !isJob || job.Namespace != p.Namespace || !strings.HasPrefix(cluster.Name, job.Name+"-") {
+			continue
+		}
+		if job.Spec.Suspend || (job.Status.RayClusterName != "" && w.rayClusters[cluster] == nil) {
 			return true
 		}
 	}
