@@ -136,7 +136,10 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	isHere := func(at snapshot.Place) bool {
 		return at.Node.Name == a.Node.Name || (at.Node.Instance != "" && at.Node.Instance == a.Node.InstanceID)
 	}
-	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && slices.ContainsFunc(r.Destinations, isHere) }
+	isMovedHere := func(r *snapshot.Relocation) bool {
+		isNoLarger := gang.Sum(a.Together).MilliGPU <= gang.Sum(r.Pods).MilliGPU // A job that has failed since then starts anew.
+		return isMoved(g, r) && isNoLarger && slices.ContainsFunc(r.Destinations, isHere)
+	}
 	if slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
 		return true
 	}
