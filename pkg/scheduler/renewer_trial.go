@@ -35,7 +35,7 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 			rn.assumeEvicted(v)
 		}
 	}
-	slices.SortStableFunc(r.parts, func(a, b *preempt.Victim) int { return b.Request.Compare(a.Request) })
+	slices.SortStableFunc(r.parts, inOrderOfChoice)
 	t := &trial{}
 	for k := range r.parts {
 		if obstacle := rn.placeSuccessors(r, r.parts[k:], t); obstacle != "" {
@@ -66,6 +66,18 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 		r.moves = append(r.moves, facts.Eviction{Victim: r.parts[k], Relocates: true, Destinations: t.destinations[k], Reason: reason})
 	}
 	return ""
+}
+
+// inOrderOfChoice puts services first, and then the largest parts. A job could otherwise take the successors of a service in exchange for its
+// own nodes, which a service does not accept.
+func inOrderOfChoice(a, b *preempt.Victim) int {
+	switch {
+	case a.Gang.StaysUp == b.Gang.StaysUp:
+		return b.Request.Compare(a.Request)
+	case a.Gang.StaysUp:
+		return -1
+	}
+	return 1
 }
 
 func (rn *renewer) assumeEvicted(v *preempt.Victim) {
