@@ -218,3 +218,13 @@ func (p *Purchase) domainRefusal(o *Offer, c *snapshot.TopologyConstraint) *Doma
 	r.ChosenAtLaunch = p.Nodes.IsChosenAtLaunch(o.Template, c)
 	return r
 }
+
+// IsForbidden reports whether the cloud refuses the nodes for a reason that does not pass like a shortage, such as a quota or a missing
+// permission. u may be nil.
+func (u *Unavailable) IsForbidden() bool {
+	if u == nil || u.Offer == nil || u.Offer.Unavailable != BackingOff {
+		return false
+	}
+	passing := []string{SpotInterrupted, snapshot.InsufficientCapacity, snapshot.Throttled, snapshot.NodeGroupFull}
+	return !slices.Contains(passing, u.Offer.Backoff.Cause)
+}

@@ -73,5 +73,5 @@ func (r *Result) keepsFromGrowing() bool {
 		return !isOpportunistic
 	}
 	isLimited := r.Limit != nil || r.OverBudget != nil || r.Reason == plan.ScalingLimitReached || r.Reason == plan.BudgetExceeded
-	return r.Reason != "" && !r.Provisional && !isOpportunistic && !isLimited && r.needsAction()
+	return r.Reason != "" && !r.Provisional && !isOpportunistic && !isLimited && (r.needsAction() || r.Unavailable.IsForbidden())
 }
