@@ -33,6 +33,9 @@ func (f *finder) addVerdict(w waiter, v health.Verdict) {
 	case health.NotReady:
 		p.Action = message.Plain("It keeps its nodes, because it may only be slow")
 		p.Command = kubectl(ListPods(w.Namespace), "describe", "pod", v.Pod)
+	case health.DoesNotStop:
+		p.Class, p.Help = Wastes, message.Plain("Check the finalizers and the node of the pod")
+		p.Command = kubectl(ListPods(w.Namespace), "describe", "pod", v.Pod)
 	case health.Stalled:
 		p.Effect = message.Sentences(p.Effect, w.LastWarningText())
 	case health.CannotRecover, health.CannotUpdate:
@@ -49,6 +52,7 @@ var predicates = map[health.Symptom]string{
 	health.Fails:         "is failing",
 	health.FailedToStart: "has failed to start",
 	health.Stalled:       "takes too long to start",
+	health.DoesNotStop:   "has a pod that does not terminate",
 	health.NotReady:      "has a pod that does not become ready",
 	health.LacksPods:     "does not get all the pods that it asks for",
 	health.CannotRecover: "may not get a lost pod back",

@@ -18,11 +18,11 @@ func (f *finder) checkGang(w waiter) {
 	if f.Snapshot.Now.Before(w.Ray.FieldConflictUntil) {
 		f.addFieldConflict(w.Gang)
 	}
-	if w.End != nil {
+	v := health.Of(f.Snapshot, w.Gang, w.status)
+	if w.End != nil && v.Symptom == health.Fine {
 		f.checkFinished(w.Gang)
 		return
 	}
-	v := health.Of(f.Snapshot, w.Gang, w.status)
 	if v.Pod == "" { // A pod that does not work would explain the idleness.
 		f.checkIdleCluster(w.Gang)
 		f.checkUnusedGPUs(w.Gang)

@@ -23,6 +23,7 @@ const (
 	FailedToStart Symptom = "FailedToStart" // It was stopped for such errors, and has not run since.
 	Blocked       Symptom = "Blocked"       // It waits for something that only a person can change.
 	Stalled       Symptom = "Stalled"       // It has been starting or stopping for too long.
+	DoesNotStop   Symptom = "DoesNotStop"   // It is not meant to run, but a pod has long outlived its grace period.
 	NotReady      Symptom = "NotReady"      // A pod has had its node for too long without being ready.
 	LacksPods     Symptom = "LacksPods"     // It runs, but does not get all the pods that it asks for.
 	CannotRecover Symptom = "CannotRecover" // It runs, but could not get a lost pod back.
@@ -49,7 +50,7 @@ func Of(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
 		f := g.Failure
 		return Verdict{Symptom: Fails, Reason: f.Reason, Pod: f.Pod, Since: f.Since, Alerts: g.Health == snapshot.Failing || g.Delay != nil}
 	case IsStoppedOnPurpose(g):
-		return Verdict{}
+		return ofStopped(s, g)
 	case g.FailedStarts != nil && g.Health != snapshot.Running:
 		return Verdict{Symptom: FailedToStart, Reason: g.FailedStarts.Last.Reason, Pod: g.FailedStarts.Last.Pod, Alerts: true}
 	case status.Reason == plan.Running && !status.Obstacle.WaitsForItself:
@@ -61,6 +62,14 @@ func Of(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
 // IsStoppedOnPurpose reports whether a gang is not meant to run.
 func IsStoppedOnPurpose(g *snapshot.Gang) bool {
 	return g.Deleted || g.End != nil || (g.Suspended && !g.Ray.SuspendedByCapmgr)
+}
+
+// ofStopped objects only to a pod that does not go, because its node stays as long as it does.
+func ofStopped(s *snapshot.Snapshot, g *snapshot.Gang) Verdict {
+	if p := g.StuckPod(); p != nil && s.Now.Sub(p.TerminatesBy) >= s.Patience {
+		return Verdict{Symptom: DoesNotStop, Reason: "Terminating", Pod: p.Name, Since: p.TerminatesBy, Alerts: true}
+	}
+	return Verdict{}
 }
 
 func ofRunning(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
