@@ -14,7 +14,7 @@ import (
 )
 
 // This file finds the pods that stay missing or not ready, whatever the cause. Each pod has its own clock, because a busy cluster may
-// always have one that is starting.
+// always have one that is starting. A pod inherits the clock of predecessors that never became ready.
 
 // patience follows scheduling.failedStartTimeout only upwards. A shorter timeout for errors makes no pull and no boot faster.
 func (c *settings) patience() time.Duration {
@@ -32,9 +32,10 @@ func (b *gangBuilder) setDelay(g *snapshot.Gang) {
 		}
 	}
 	for _, p := range g.Members {
-		if !p.Ready && p.Node != "" && !p.Terminating && !isSpareServeWorker(g, p) {
-			note(p.Name, slices.MaxFunc([]time.Time{p.Started, containers.ReadinessChangedAt(p.Object)}, time.Time.Compare))
-		}
+		note(p.Name, unreadySince(g, p))
+	}
+	if h := b.history.memory.Health[g.ID]; h != nil && longest.Pod != "" {
+		note(longest.Pod, h.UnreadySince)
 	}
 	for k := range g.Groups {
 		if grp := &g.Groups[k]; grp.Workers != nil && !grp.Gated {
@@ -44,6 +45,13 @@ func (b *gangBuilder) setDelay(g *snapshot.Gang) {
 	if !longest.Since.IsZero() && !b.isBefore(b.snapshot.Now, longest.Since.Add(b.patience()), gangTimer(g.ID)) {
 		g.Delay = new(longest)
 	}
+}
+
+func unreadySince(g *snapshot.Gang, p *snapshot.Pod) time.Time {
+	if p.Ready || p.Node == "" || p.Terminating || isSpareServeWorker(g, p) {
+		return time.Time{}
+	}
+	return slices.MaxFunc([]time.Time{p.Started, containers.ReadinessChangedAt(p.Object)}, time.Time.Compare)
 }
 
 // isSpareServeWorker reports whether a worker of a RayService has joined its cluster and is not needed. KubeRay's probe calls such a worker

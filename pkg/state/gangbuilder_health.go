@@ -37,7 +37,7 @@ func (b *gangBuilder) setHealth(gangs []*snapshot.Gang) {
 		}
 	}
 	c := memory.Checkup{
-		Now: now, ErrorOf: b.errorOf, VersionOf: b.versionOf, ComesBack: b.comesBackAfterFailedStart,
+		Now: now, ErrorOf: b.errorOf, VersionOf: b.versionOf, ComesBack: b.comesBackAfterFailedStart, UnreadySince: unreadySince,
 		Timeout: ptr.Deref(duration(b.config.Scheduling.FailedStartTimeout), defaultFailedStartTimeout),
 	}
 	c.IsBefore = func(deadline time.Time) bool { return b.isBefore(now, deadline, gangTimer(c.Gang.ID)) }

@@ -26,6 +26,9 @@ type Health struct {
 	// AwaitsPeers is true while some pods crash and others are still starting, and PeersStartedAt is when that first ended.
 	AwaitsPeers    bool      `json:"awaitsPeers,omitempty"`
 	PeersStartedAt time.Time `json:"peersStartedAt,omitzero"`
+	// UnreadySince is when the first of a series of pods started that all left without having become ready. The last left at UnreadyLeftAt.
+	UnreadySince  time.Time `json:"unreadySince,omitzero"`
+	UnreadyLeftAt time.Time `json:"unreadyLeftAt,omitzero"`
 }
 
 func (h *Health) rank() int { return slices.Index([]bool{!h.FailingSince.IsZero(), true}, true) }
@@ -46,6 +49,8 @@ type Checkup struct {
 
 	ErrorOf   func(*snapshot.Pod) containers.Error
 	VersionOf func(*snapshot.Gang) Version
+	// UnreadySince returns zero unless a pod has its node and should be ready, but is not.
+	UnreadySince func(*snapshot.Gang, *snapshot.Pod) time.Time
 	// ComesBack reports whether a pod is replaced after it was evicted because its gang cannot start.
 	ComesBack func(*snapshot.Pod) bool
 
@@ -78,6 +83,7 @@ func (m *Memory) CheckHealth(c *Checkup) {
 	m.setNeverWorked(c, &h)
 	m.setFailedStarts(c)
 	h.setFailure(c, &found)
+	h.followUnreadyPods(c)
 	if g.CannotStart() {
 		m.setStop(c, &h, &found)
 	}
