@@ -103,10 +103,15 @@ func checkManifests(cmd *cobra.Command, path string, objects []*unstructured.Uns
 func checkObject(u *unstructured.Unstructured) (warnings []string, err error) {
 	if isQueue(u) {
 		q := &queuev2.Queue{}
-		if err := runtime.DefaultUnstructuredConverter.FromUnstructured(u.Object, q); err != nil {
+		err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, q, true)
+		if unknown, is := runtime.AsStrictDecodingError(err); is {
+			for _, field := range unknown.Errors() {
+				warnings = append(warnings, fmt.Sprintf("capmgr ignores the %v: check its spelling", field))
+			}
+		} else if err != nil {
 			return nil, err
 		}
-		return append(lint.InvalidAnnotations(q), lint.QueueKeys(q)...), nil
+		return slices.Concat(warnings, lint.InvalidAnnotations(q), lint.QueueKeys(q)), nil
 	}
 	convertToWorkload(u)
 	o, err := ray.Decode(u)

@@ -23,6 +23,7 @@ spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/ac
 		{namespace + namespace, "did not check namespace/chat", false},
 		{service, `does not know the model "a10g"`, false},
 		{service, "fails this RayService for good", false},
+		{"apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {name: a}\nspec: {resources: {gpu: {limits: 8}}}", "spec.resources.gpu.limits", false},
 		{namespace + "no: kind", "document 2", true},
 		{namespace + config, "checked the configuration", false},
 		{namespace + config, "a file of its own", false},
