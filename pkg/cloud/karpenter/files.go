@@ -83,7 +83,7 @@ func (f *Files) complete(ctx context.Context, name string) error {
 		return err
 	}
 	const region = catalog.PriceRegion
-	f.Assumptions = append(f.Assumptions, fmt.Sprintf("NodePool %s has subnets in the zones a, b and c of %s", name, region))
+	f.Assumptions = append(f.Assumptions, fmt.Sprintf("NodePool %s has subnets in the zones a, b and c of %s, because its requirements name no zones", name, region))
 	fields, path := f.find(NodePoolKind, name).Object, []string{"spec", "template", "spec", "requirements"}
 	required, _, _ := unstructured.NestedSlice(fields, path...)
 	zones := map[string]any{"key": corev1.LabelTopologyZone, "operator": "In", "values": []any{region + "a", region + "b", region + "c"}}
