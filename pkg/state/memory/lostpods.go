@@ -185,9 +185,10 @@ func isGoing(n *snapshot.Node) bool {
 // goneAt estimates when a pod will have terminated. On a node that hangs, that happens only when the node is removed.
 func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
 	at := c.current.Now
-	if p = memberOf(c.after, p.UID); p == nil {
-		return at
+	if memberOf(c.after, p.UID) == nil {
+		return c.leftoverGoneAt(p)
 	}
+	p = memberOf(c.after, p.UID)
 	if n := c.current.Node(p.Node); n != nil && !n.NotReadySince.IsZero() {
 		at = at.Add(c.current.Scheduling.UnreadyNodeTimeout)
 	}
@@ -196,9 +197,18 @@ func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
 
 // noteDeparture replaces that estimate when the pod is gone.
 func (c *gangChange) noteDeparture(p *snapshot.LostPod) {
-	if memberOf(c.before, p.UID) != nil && memberOf(c.after, p.UID) == nil {
-		p.GoneAt = c.current.Now
+	if former := memberOf(c.before, p.UID); former != nil && memberOf(c.after, p.UID) == nil {
+		p.GoneAt = c.leftoverGoneAt(former)
 	}
+}
+
+// leftoverGoneAt is for a pod that has left its gang. It is still on its node if it belongs to the last attempt of a RayJob.
+func (c *gangChange) leftoverGoneAt(p *snapshot.Pod) time.Time {
+	n := c.current.Node(p.Node)
+	if n == nil || !slices.ContainsFunc(n.Pods, func(o *snapshot.Pod) bool { return o.UID == p.UID }) {
+		return c.current.Now
+	}
+	return c.current.Now.Add(min(p.TerminationGracePeriod(), snapshot.PlaceTimeout))
 }
 
 // memberOf returns a pod of a gang, or nil if there is no such pod or gang.
