@@ -49,6 +49,7 @@ func (b *nodeBuilder) setNodeEnd(n *snapshot.Node, m member) {
 	n.DrainAt = drainBefore(end)
 	if !m.outdatedAt.IsZero() && !b.isBefore(b.snapshot.Now, m.outdatedAt, nodeTimer(n.Name)) {
 		n.OutdatedSince = m.outdatedAt
+		n.AwaitsLostPods = !n.RunsWork() && !b.config.Scheduling.KeepOutdatedNodes && b.memory.HoldsNode(b.snapshot, n.Name)
 	}
 	if replace || !n.DrainAt.IsZero() && !b.isBefore(b.snapshot.Now, n.DrainAt, nodeTimer(n.Name)) {
 		n.Interruption = cmp.Or(n.Interruption, kind)
@@ -86,12 +87,12 @@ func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 	if m.outdatedAt.IsZero() || n.RunsWork() || n.RemovalBlocked != "" {
 		return ""
 	}
+	if n.AwaitsLostPods || b.snapshot.IsBeingLeft(n.Name) {
+		b.fireAtOnce(nodeTimer(n.Name)) // The end of a loss or a move does not mark this node.
+		return ""
+	}
 	if g := b.snapshot.NodeGroup(n.Group); g != nil && b.snapshot.KeepsNodesWarm(g) && !b.config.Scheduling.KeepOutdatedNodes {
 		return "" // Only the decision knows whether the node needs a successor first.
-	}
-	if b.snapshot.IsBeingLeft(n.Name) {
-		b.fireAtOnce(nodeTimer(n.Name)) // The end of a move does not mark this node.
-		return ""
 	}
 	due := m.outdatedAt
 	for _, g := range b.last.gangs {

@@ -57,6 +57,8 @@ type Node struct {
 	IsOverdue bool
 	// OutdatedSince is when the node drifted or expired. It is zero if the node is current.
 	OutdatedSince time.Time
+	// AwaitsLostPods is true for an empty outdated node on which a workload has lost pods that have not been replaced yet.
+	AwaitsLostPods bool
 	// BlockedDrain is nil unless the node is being deleted, and waits for pods that capmgr has protected.
 	BlockedDrain *BlockedDrain
 	// BlockedDrift is nil unless such pods keep Karpenter from replacing one of its own nodes that has drifted.

@@ -45,9 +45,12 @@ func (s *Snapshot) KeepsNodesWarm(g *NodeGroup) bool {
 		slices.ContainsFunc(s.Buffers, func(b Buffer) bool { return !b.IsDefault() })
 }
 
-// IsBeingLeft reports whether pods have been moved off a node, and do not run elsewhere yet. They may have to come back if their
-// destination fails.
+// IsBeingLeft reports whether pods have been moved off a node or lost there, and do not run elsewhere yet. They may have to come back if
+// their destination fails.
 func (s *Snapshot) IsBeingLeft(node string) bool {
+	if n := s.Node(node); n != nil && n.AwaitsLostPods {
+		return true
+	}
 	return !s.Scheduling.KeepsOutdatedNodes && slices.ContainsFunc(s.Relocations, func(r *Relocation) bool {
 		return slices.ContainsFunc(r.Pods, func(p *Pod) bool { return p.Node == node })
 	})

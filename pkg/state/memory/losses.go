@@ -75,6 +75,28 @@ func (m *Memory) AddLosses(s, previous *snapshot.Snapshot, intentOf func(uid str
 	m.writeFormerLosses()
 }
 
+// HoldsNode reports whether the replacements of lost pods may still return to the node on which those ran. It is asked before AddLosses has
+// seen the snapshot, so it looks for the replacements that have just started.
+func (m *Memory) HoldsNode(s *snapshot.Snapshot, node string) bool {
+	ranThere := func(p snapshot.LostPod) bool { return p.Node == node && p.KeepsPlace && !p.WithNode }
+	for workload, l := range m.Losses {
+		if !slices.ContainsFunc(l.Pods, ranThere) || !s.Now.Before(l.HeldUntil()) {
+			continue
+		}
+		var started []*snapshot.Pod
+		for _, g := range s.Gangs {
+			if g.ReplacedBy() == workload {
+				started = append(started, runningOnlyIn(g, nil)...)
+			}
+		}
+		isOlder := func(p *snapshot.Pod) bool { return p.Created.Before(l.LostAt.Truncate(time.Second)) }
+		if _, open := l.Split(slices.DeleteFunc(started, isOlder)); len(open.Pods) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func (l *Loss) expectedUntil(owner Intent) time.Time {
 	switch {
 	case owner == WillReplace:
