@@ -67,7 +67,7 @@ func (m *Market) warmOffers(queues []string, offers []Offer) []Offer {
 		offers = slices.Concat(slices.DeleteFunc(slices.Clone(offers), isSpot), slices.DeleteFunc(slices.Clone(offers), isOnDemand))
 		slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.preference, b.preference) })
 	}
-	return m.inTurn(offers, WarmPodSet)
+	return m.inTurn(offers, snapshot.WarmPodSet)
 }
 
 // onDemandPrice returns the price of a Spot offer's instance type on demand, or 0 if that is unknown.

@@ -12,9 +12,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 )
 
-// WarmPodSet takes the place of a gang's pod set hash in purchases for warm minimums.
-const WarmPodSet = "warm"
-
 // CapacityRequests for warm minimums refer to their owners with these API versions.
 const (
 	queueVersion     = "scheduling.run.ai/v2"
@@ -204,7 +201,7 @@ func (w *Warm) countPlaced(pathOf func(string) []string) {
 // take counts up to count new nodes against the limits, and returns how many the limits allow. Unlike a gang, a warm minimum also benefits
 // from fewer nodes than it asked for.
 func (w *Warm) take(queues []string, o Offer, count int) int {
-	if o.Unavailable != Available || w.failedBefore(o.Group, cmp.Or(w.podSet, WarmPodSet)) != nil {
+	if o.Unavailable != Available || w.failedBefore(o.Group, cmp.Or(w.podSet, snapshot.WarmPodSet)) != nil {
 		return 0
 	}
 	for n := range count {
@@ -230,7 +227,7 @@ func (w *Warm) purchase(owner snapshot.ObjectRef, queue string, o Offer, count i
 		Queue:      queue,
 		Request:    "warm-" + requestName(owner.Name, token),
 		Attempt:    attempt,
-		PodSetHash: cmp.Or(w.podSet, WarmPodSet),
+		PodSetHash: cmp.Or(w.podSet, snapshot.WarmPodSet),
 		Purchases:  []plan.RequestedNodes{part},
 		HourlyCost: w.priceOf(o) * snapshot.Dollars(count),
 	}

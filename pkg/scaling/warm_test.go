@@ -125,7 +125,7 @@ func TestMinNodes(t *testing.T) {
 			func(f fixture, g *snapshot.NodeGroup) { f.openRequest("warm", g, 0, 3).Warm = true }, 0,
 		},
 		"not after nodes that were kept warm have failed": {func(_ fixture, g *snapshot.NodeGroup) {
-			g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: scaling.WarmPodSet, Last: now}}
+			g.FailedPodSets = []snapshot.FailedPodSet{{PodSetHash: snapshot.WarmPodSet, Last: now}}
 		}, 0},
 		"within the limit of the cluster": {func(f fixture, _ *snapshot.NodeGroup) { f.Limits.MaxNodes = new(1) }, 1},
 	} {

@@ -34,7 +34,7 @@ func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBack
 		pause := f.Pause()
 		// If an external autoscaler has added no node, that may be a plain shortage.
 		mayWorkNow := f.TimedOut && (g.HidesInstances || hasRecovered(g, f.Last))
-		if mayWorkNow || f.PodSetHash == WarmPodSet {
+		if mayWorkNow || f.PodSetHash == snapshot.WarmPodSet {
 			pause = min(pause, longestShortPause)
 		}
 		if until := f.Last.Add(pause); now.Before(until) {

@@ -25,6 +25,8 @@ type fleet struct {
 
 	// keptOutdated has the empty outdated nodes that may not be terminated yet.
 	keptOutdated []string
+	// pausedMoves has the pods that should move, but for which recent purchases have failed.
+	pausedMoves []*facts.Result
 }
 
 // keepOrTerminateNodes decides what happens to the nodes that no gang uses. It keeps and buys the nodes that CapacityBuffers and warm
@@ -56,7 +58,8 @@ func (fl *fleet) keepOrTerminateNodes() {
 
 // buyCanary buys at most one node to find out whether an outage is over, however many gangs wait for that.
 func (fl *fleet) buyCanary() {
-	for _, r := range fl.unavailable(func(u *scaling.Unavailable) bool { return u.Failed != nil }) {
+	paused := fl.unavailable(func(u *scaling.Unavailable) bool { return u.Failed != nil })
+	for _, r := range append(paused, fl.pausedMoves...) {
 		fl.requeueAt(r.Unavailable.Failed.Until)
 		if steps := fl.trialPurchase(r.Item.Gang).BuyCanary(r.Unavailable.Pod); len(steps) > 0 {
 			fl.plan.Steps = append(fl.plan.Steps, steps...)

@@ -141,7 +141,7 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 		isOverpriced := why == nil && purchase.IsPatient && purchase.Shortage(pods) != nil
 		switch rn.market.Followers = followers; {
 		case why != nil:
-			return rn.awaitSuccessors(r, why)
+			return rn.awaitSuccessors(r, item, why)
 		case isOverpriced:
 			return rn.tryNextMinute(plan.NoSuccessor)
 		}
@@ -232,7 +232,10 @@ func followersAmong(parts []*preempt.Victim) func(*gang.Info, []*snapshot.Pod, *
 }
 
 // awaitSuccessors returns why no nodes can be bought, and asks for another decision when that may have changed.
-func (rn *renewer) awaitSuccessors(r *renewal, why *scaling.Unavailable) plan.NodeObstacle {
+func (rn *renewer) awaitSuccessors(r *renewal, item *queue.Item, why *scaling.Unavailable) plan.NodeObstacle {
+	if why.Failed != nil {
+		rn.fleet.pausedMoves = append(rn.fleet.pausedMoves, &facts.Result{Item: item, Unavailable: why})
+	}
 	reason := rn.finder.awaitCloud(why).Reason
 	// A node is not needlessly expensive if the cheaper node group already has as many nodes as its administrator wants.
 	isGroupFull := why.Limit != nil && (why.Limit.Kind == limits.MaxNodesOfGroup || why.Limit.Kind == limits.MaxNodesOfQueue)

@@ -161,8 +161,7 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 			l := b.memory.Launches[g.Name]
 			return !created.After(l.LastUsable) || created.Before(l.ChangedAt)
 		}
-		isSpare := r.Spec.Gang.KeepsWarm() && !isCanary(r)
-		if isSpare || !isWasted(r) || slices.ContainsFunc(groups, isOutOfDate) {
+		if isSpare(r) || !isWasted(r) || slices.ContainsFunc(groups, isOutOfDate) {
 			continue
 		}
 		for _, f := range b.wasteOf(r) {
@@ -181,6 +180,12 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 		return nil
 	}
 	return o
+}
+
+// isSpare reports whether no workload needs the nodes of a request, not even to move there.
+func isSpare(r *v1alpha1.CapacityRequest) bool {
+	isForMove := r.Spec.Gang.ReplacesNode() && r.Labels[v1alpha1.PodSetLabel] != snapshot.WarmPodSet
+	return r.Spec.Gang.KeepsWarm() && !isForMove && !isCanary(r)
 }
 
 func isCanary(r *v1alpha1.CapacityRequest) bool {

@@ -131,7 +131,7 @@ func failureOf(s *snapshot.Snapshot, g *snapshot.NodeGroup, f snapshot.FailedPod
 	who := "an earlier workload"
 	if k := slices.IndexFunc(s.Gangs, func(gang *snapshot.Gang) bool { return gang.PodSetHash == f.PodSetHash }); k >= 0 {
 		who = s.Gangs[k].Ref().String()
-	} else if f.PodSetHash == scaling.WarmPodSet {
+	} else if f.PodSetHash == snapshot.WarmPodSet {
 		who = "spare capacity"
 	}
 	switch {

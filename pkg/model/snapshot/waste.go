@@ -35,6 +35,9 @@ func (f FailedPodSet) Pause() time.Duration {
 	return pause
 }
 
+// WarmPodSet takes the place of a gang's pod set hash in purchases for warm minimums.
+const WarmPodSet = "warm"
+
 // CanaryPodSet takes the place of a gang's pod set hash in the purchase of a node that only shows whether an Outage is over.
 const CanaryPodSet = "canary"
 
