@@ -38,6 +38,8 @@ type stopEnv struct {
 	began time.Time
 	crash context.CancelFunc
 
+	refusesIdleDrains bool
+
 	lock          sync.Mutex
 	timeline      []string
 	isEmpty       bool
@@ -109,7 +111,7 @@ func (s *stopEnv) Drain(_ context.Context, uid string, r gcs.DrainRequest) (gcs.
 		return gcs.Drained{}, status.Err
 	}
 	s.record("drain until %d", r.Deadline.Sub(s.began)/time.Second)
-	return gcs.Drained{Accepted: true}, nil
+	return gcs.Drained{Accepted: !s.refusesIdleDrains || r.Reason != gcs.IdleTermination}, nil
 }
 
 func (s *stopEnv) Last(string) (gcs.HeadStatus, bool) {
@@ -235,4 +237,19 @@ func TestStop(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The gang would otherwise have to wait for minutes, as if work had been stopped for it in vain.
+func TestKeptWorkerIsNoPreemption(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, waiting := newStopEnv(t, 30), snapshot.ObjectRef{Kind: "Pod", Namespace: "ml", Name: "model"}
+		s.refusesIdleDrains = true
+		shrink := resize(1, 0, removedWorker("a", plan.DrainIdle))
+		shrink.Beneficiaries = []snapshot.ObjectRef{waiting}
+		s.lead(t, shrink)
+		s.Wait()
+		if got := s.Cache.SavedState(time.Now()).Preemptions; len(got) > 0 || time.Since(s.began) < gcs.FreshWithin {
+			t.Errorf("after %s, the preemptions are %v", time.Since(s.began), got)
+		}
+	})
 }

@@ -16,8 +16,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 // workerGroupRetryInterval is how long to wait after an error before changing the same worker group again.
@@ -61,6 +63,23 @@ func (r *resizer) startChange(
 	})
 }
 
+// recordPreemptions records that workers are removed for some gangs. If none is removed after all, withdraw lets the gangs preempt again.
+// It first waits until the report that called the workers idle has expired, because the next plan would be the same otherwise.
+func (r *resizer) recordPreemptions(gangs []snapshot.ObjectRef) (withdraw func(context.Context)) {
+	before := map[snapshot.GangID]state.Preemption{}
+	for _, o := range gangs {
+		before[o.GangID()] = r.cache.RecordPreemption(o.GangID(), r.now())
+	}
+	return func(ctx context.Context) {
+		if len(before) == 0 || !clock.Sleep(ctx, gcs.FreshWithin) {
+			return
+		}
+		for gang, last := range before {
+			r.cache.RestorePreemption(gang, last)
+		}
+	}
+}
+
 func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup, began time.Time) error {
 	if r.awaitsRayHead(s) {
 		return stalef("the Ray head has not answered since the start")
@@ -68,9 +87,7 @@ func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup, began ti
 	if _, err := r.readForResize(ctx, s, s.RemovedWorkers); err != nil {
 		return fmt.Errorf("resize %s of %s: %w", s.Name, s.Cluster, err)
 	}
-	for _, o := range s.Beneficiaries {
-		r.cache.RecordPreemption(o.GangID(), r.now())
-	}
+	withdrawPreemptions := r.recordPreemptions(s.Beneficiaries)
 	staying := r.assumeEvictionRequested(s)
 	defer func() { r.cache.AssumeEvictionWithdrawn(staying) }()
 	for _, worker := range s.RemovedWorkers {
@@ -89,6 +106,7 @@ func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup, began ti
 		if s.To == s.From && len(s.CompletedDeletions) == 0 {
 			r.log.V(1).Info("Canceled resize: the workers are busy again",
 				"cluster", s.Cluster.String(), "group", s.Name)
+			withdrawPreemptions(ctx)
 			return nil
 		}
 	}
