@@ -221,8 +221,21 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 	}
 	for _, m := range v.machines {
 		if !slices.Contains(bought, m.request) {
-			all = append(all, m.chargeFor(pays, isOfOthers, j.IsDelayed || m.staysAnyway || m.request != nil))
+			onlyHeld := j.IsDelayed || m.staysAnyway || m.request != nil || v.awaitsOthers(m, queue)
+			all = append(all, m.chargeFor(pays, isOfOthers, onlyHeld))
 		}
 	}
 	return all
+}
+
+// awaitsOthers reports whether the free GPUs of a machine are what a workload of another queue needs besides the nodes bought for it.
+func (v *view) awaitsOthers(m *machine, queue string) bool {
+	free := float64(m.group.GPUs) - total(m.pods, gpusOf)
+	return free > 0 && slices.ContainsFunc(v.requests, func(r *request) bool {
+		lacking := total(only(v.pods, func(p *pod) bool { return p.belongsTo(r.workload) && p.waits() }), gpusOf)
+		for _, other := range only(v.requests, func(other *request) bool { return other.workload == r.workload }) {
+			lacking -= total(v.ordered(other), gpus)
+		}
+		return isOpen(r.CapacityRequest) && !v.isIn(r.Spec.Queue, queue) && lacking > 0 && lacking <= free
+	})
 }

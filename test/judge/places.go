@@ -17,6 +17,8 @@ type place struct {
 	goneAt time.Time
 	// had is the number of GPUs that it held.
 	had float64
+	// wasOnSpot is true if capmgr had chosen Spot nodes for it.
+	wasOnSpot bool
 	// perGPU is the cheapest charge for one GPU among the pods that it had.
 	perGPU charge
 	// overtaken says who has taken its room in a limit at overtakenAt.
@@ -60,14 +62,17 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	}
 }
 
-// awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them.
+// awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them, or that of
+// a job on Spot nodes for the budget for on-demand ones.
 func (w *workload) awaitsMoreThanItHad() bool {
 	job, isJob := w.Object.(*rayv1.RayJob)
-	isAtLimit := w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
+	isAtBudget := w.status.Reason == "BudgetExceeded"
+	isAtLimit := isAtBudget || w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
 	if !isJob || !isAtLimit || ptr.Deref(job.Status.Failed, 0) == 0 {
 		return false
 	}
-	return workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas }) > w.place.had
+	needed := workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas })
+	return needed > w.place.had || isAtBudget && w.place.wasOnSpot
 }
 
 // placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.
@@ -82,6 +87,7 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
 			kept = &place{goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
+			kept.wasOnSpot = p.isOnSpotUnasked()
 		}
 	}
 	return kept
