@@ -82,7 +82,7 @@ func emptiedGroups(s *snapshot.Snapshot, model *placement.Model, g *snapshot.Gan
 			return !group.IsSpot() && model.Suits(grp.Template, group.Template)
 		})
 	}
-	if g.NeedsOnDemandNodes() && s.SpotPolicyOf(s.Path(g.Queue)) == snapshot.SpotAuto && !slices.ContainsFunc(g.Groups, needsSpot) {
+	if g.RefusesSpot() && s.SpotPolicyOf(s.Path(g.Queue)) == snapshot.SpotAuto && !slices.ContainsFunc(g.Groups, needsSpot) {
 		return slices.DeleteFunc(groups, (*snapshot.NodeGroup).IsSpot)
 	}
 	return groups

@@ -161,7 +161,7 @@ func (nf *nodeFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 func (nf *nodeFilter) shunFrom(level gang.Resilience, item *queue.Item, roles map[string]spotRole) {
 	nf.shun(item.Pods, noKind)
 	for _, p := range item.Pods {
-		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && item.Gang.NeedsOnDemandNodes()) {
+		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && item.Gang.RefusesSpot()) {
 			nf.shunned[p] = r.fears()
 		}
 	}

@@ -62,8 +62,8 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	}
 }
 
-// awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them, or that of
-// a job on Spot nodes for the budget for on-demand ones.
+// awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them, or the
+// last attempt of a job on Spot nodes for the budget for on-demand ones.
 func (w *workload) awaitsMoreThanItHad() bool {
 	job, isJob := w.Object.(*rayv1.RayJob)
 	isAtBudget := w.status.Reason == "BudgetExceeded"
@@ -72,7 +72,8 @@ func (w *workload) awaitsMoreThanItHad() bool {
 		return false
 	}
 	needed := workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas })
-	return needed > w.place.had || isAtBudget && w.place.wasOnSpot
+	isLastAttempt := ptr.Deref(job.Status.Failed, 0) >= ptr.Deref(job.Spec.BackoffLimit, 0)
+	return needed > w.place.had || isAtBudget && isLastAttempt && w.place.wasOnSpot
 }
 
 // placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.

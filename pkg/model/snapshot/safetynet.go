@@ -17,6 +17,8 @@ type SafetyNet struct {
 	Guess Guess
 	// IsUsed is true if the job has failed after a guess, and KubeRay has run it again.
 	IsUsed bool
+	// HasOwnRetry is true if the net is used, and KubeRay would still retry the job.
+	HasOwnRetry bool
 	// Obstacle says why capmgr cannot add the retry, and what to change.
 	Obstacle string
 }
@@ -40,3 +42,9 @@ func (g *Gang) MayBeBusy(p *Pod) bool { return !g.RayAnswers() || !p.IsIdleRayNo
 
 // NeedsOnDemandNodes reports whether an interruption could fail the gang's RayJob for good.
 func (g *Gang) NeedsOnDemandNodes() bool { return g.FailsIfStopped() || !g.AllowsGuesses() }
+
+// RefusesSpot reports whether a gang that needs on-demand nodes waits for them even if it could only start on Spot nodes. A retry would lose
+// its place that way if it had run on Spot nodes within a tight budget, so it risks one of its own retries instead.
+func (g *Gang) RefusesSpot() bool {
+	return g.FailsIfStopped() || (g.NeedsOnDemandNodes() && !g.Ray.Net.HasOwnRetry)
+}

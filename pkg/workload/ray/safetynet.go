@@ -45,7 +45,7 @@ func SafetyNetOf(j *rayv1.RayJob, annotations map[string]string) snapshot.Safety
 		retries--
 	}
 	if isRaised && retries > raised.Failed {
-		return snapshot.SafetyNet{Guess: raised.Guess, IsUsed: true}
+		return snapshot.SafetyNet{Guess: raised.Guess, IsUsed: true, HasOwnRetry: retries < ptr.Deref(j.Spec.BackoffLimit, 0)}
 	}
 	net := snapshot.SafetyNet{Obstacle: retryObstacle(j, annotations)}
 	switch limit := ptr.Deref(j.Spec.BackoffLimit, 0); {
