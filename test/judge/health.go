@@ -50,7 +50,9 @@ func (j *Guarantees) noteFaults() {
 	}
 	isRefused := slices.ContainsFunc(v.requests, func(r *request) bool { return hasFailed(r.CapacityRequest) })
 	isLate := slices.ContainsFunc(v.machines, func(m *machine) bool { return m.Node == nil && j.since(m.Launched) > returnTime/2 })
-	if isRefused || isLate || !j.money.failingSince.IsZero() || j.hasSlip() {
+	hanging := count(v.machines, func(m *machine) bool { return len(m.pods) > 0 && !isReadyNode(m.Node) })
+	mayBeCutOff := hanging > (len(v.machines)+4)/5
+	if isRefused || isLate || mayBeCutOff || !j.money.failingSince.IsZero() || j.hasSlip() {
 		h.obstacleAt, h.faultAt = v.Now, v.Now
 	}
 	isUnsound := func(m *machine) bool { return m.IsOutdated || m.Node != nil && !m.isUsable() }

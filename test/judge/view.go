@@ -202,10 +202,13 @@ func (p *pod) belongsTo(workload types.UID) bool { return p.workload.GetUID() ==
 func (i Instance) isUsable() bool {
 	n := i.Node
 	return n != nil && !n.Spec.Unschedulable && n.DeletionTimestamp == nil &&
-		!slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint }) &&
-		slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
-			return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-		})
+		!slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint }) && isReadyNode(n)
+}
+
+func isReadyNode(n *corev1.Node) bool {
+	return slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
 }
 
 func (i Instance) isProtected() bool {
