@@ -15,7 +15,8 @@ const batchExample = "../../../examples/batch-inference"
 
 func TestEnginesSurvive(t *testing.T) {
 	play(t, func(t *testing.T, s stage) {
-		job := s.startJob(t, "writing", "engines")
+		job := s.writingJob(t, 2, "engines")
+		must(t, s.Client.Create(t.Context(), job))
 		s.awaitWork(t, job, 2)
 		cluster := job.Status.RayClusterName
 		s.disturb(t)()
@@ -60,7 +61,18 @@ func (s stage) batchExample(t *testing.T) *rayv1.RayJob {
 	program, err := filepath.Abs(batchExample + "/score.py")
 	must(t, err)
 	sizes := manifest.Spec.RayClusterSpec.WorkerGroupSpecs[0]
-	job := s.job(t, *sizes.Replicas, "python -m writing "+s.storage+" "+program)
+	job := s.writingJob(t, *sizes.Replicas, program)
 	job.Spec.RayClusterSpec.WorkerGroupSpecs[0].MaxReplicas = sizes.MaxReplicas
+	return job
+}
+
+// writingJob returns a job for writing.py. Unless it has a CPU for each stage, the oldest Ray Data runs one task at a time, so nothing would
+// be read or written while the test holds up a batch.
+func (s stage) writingJob(t *testing.T, workers int32, argument string) *rayv1.RayJob {
+	t.Helper()
+	job := s.job(t, workers, "python -m writing "+s.storage+" "+argument)
+	if s.ray == oldest {
+		job.Spec.RayClusterSpec.WorkerGroupSpecs[0].RayStartParams["num-cpus"] = "6"
+	}
 	return job
 }

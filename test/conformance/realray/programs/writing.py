@@ -75,6 +75,8 @@ def with_example(path: str) -> None:
             self.wait()
             return dict(model(batch))
 
+    # The oldest Ray Data begins to write only if the test's small object store has room for blocks of this size.
+    ray.data.DataContext.get_current().target_max_block_size = 2**20
     INPUT.mkdir(exist_ok=True)
     for k in range(0, ROWS, BATCH_SIZE):
         pq.write_table(pa.table({"id": range(k, k + BATCH_SIZE)}), INPUT / f"{k}.parquet")
