@@ -70,7 +70,7 @@ func (c *Cache) podlessGang(o *owner, queueLabel string, since time.Time, warnin
 	}
 }
 
-// queueLabelOf returns the queue label that would apply to the pods of a controller. That of the highest owner wins.
+// queueLabelOf returns the queue label that would apply to the pods of a controller. The label on the top owner takes precedence.
 func (c *Cache) queueLabelOf(controller metav1.Object, template *corev1.PodTemplateSpec) string {
 	queue := cmp.Or(ray.Queue(controller.GetLabels()), ray.Queue(template.Labels))
 	owners, _ := c.ownerCache.lineageOf(controller)

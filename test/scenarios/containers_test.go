@@ -37,7 +37,7 @@ func runContainers(s *scenario, args []string) (string, error) {
 			c.LacksImage = true
 		case "no-secret":
 			c.LacksSecret = true
-		case "no-address": // The status looks like that of a long pull.
+		case "no-address": // The pod has the same status as during a long image pull.
 			c.Pull, lacksAddress = 1000*time.Hour, true
 		case "pull":
 			c.Pull, err = parseDuration(value)
