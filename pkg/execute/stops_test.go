@@ -94,6 +94,14 @@ func (s *stopEnv) lead(t *testing.T, steps ...plan.Step) {
 	}
 }
 
+// deleteWorker lets the cache see that another client has deleted the worker.
+func (s *stopEnv) deleteWorker() {
+	deleted := s.pods[0].DeepCopy()
+	deleted.DeletionTimestamp = new(metav1.Now())
+	s.Cache.Pods().OnUpdate(s.pods[0], deleted)
+	s.Cache.Advance(time.Now())
+}
+
 func (s *stopEnv) locked(f func()) {
 	s.lock.Lock()
 	defer s.lock.Unlock()
@@ -141,6 +149,13 @@ func TestStop(t *testing.T) {
 		s.Wait()
 		s.lead(t)
 	}
+	kubeRayDeletesAt := func(second time.Duration) func(*testing.T, *stopEnv) {
+		return func(_ *testing.T, s *stopEnv) {
+			time.Sleep((second - 10) * time.Second)
+			s.record("KubeRay deletes")
+			s.deleteWorker()
+		}
+	}
 	const drain = "0: drain until 300"
 	for name, tt := range map[string]struct {
 		steps       []plan.Step
@@ -159,7 +174,13 @@ func TestStop(t *testing.T) {
 			},
 		},
 		"a grace period of a day": {steps: preemption, gracePeriod: 86400, want: []string{drain, "300: patch", "300: evict within 300s"}},
-		"a resize":                {steps: []plan.Step{shrink}, gracePeriod: 30, want: []string{drain, "300: patch", "300: delete within 1s"}},
+		"a resize": {
+			steps: []plan.Step{shrink}, gracePeriod: 330, after10s: kubeRayDeletesAt(302),
+			want: []string{drain, "300: patch", "302: KubeRay deletes", "302: delete within 28s"},
+		},
+		"KubeRay ignores a resize": {
+			steps: []plan.Step{shrink}, gracePeriod: 30, want: []string{drain, "300: patch", "310: delete within 1s"},
+		},
 		"the maximum runtime": {
 			steps: []plan.Step{plan.Suspend{
 				Gang: owner, Object: owner, Mode: snapshot.SuspendedAtMaxRuntime, Drained: a, Cluster: owner, Deadline: deadline,
@@ -193,12 +214,7 @@ func TestStop(t *testing.T) {
 		},
 		"somebody else deletes the worker": {
 			steps: preemption, gracePeriod: 30, want: []string{drain, "10: patch", "10: evict within 20s"},
-			after10s: func(_ *testing.T, s *stopEnv) {
-				deleted := s.pods[0].DeepCopy()
-				deleted.DeletionTimestamp = new(metav1.Now())
-				s.Cache.Pods().OnUpdate(s.pods[0], deleted)
-				s.Cache.Advance(time.Now())
-			},
+			after10s: func(_ *testing.T, s *stopEnv) { s.deleteWorker() },
 		},
 		"a Spot notice": {
 			steps: preemption, gracePeriod: 30, want: []string{drain, "10: drain until 120", "120: patch", "120: evict within 1s"},
@@ -214,7 +230,14 @@ func TestStop(t *testing.T) {
 		},
 		"a restart during a resize": {
 			steps: []plan.Step{shrink}, gracePeriod: 330, after10s: restart,
-			want: []string{drain, "10: drain until 300", "300: patch", "300: delete within 30s"},
+			want: []string{drain, "10: drain until 300", "300: patch", "310: delete within 20s"},
+		},
+		"a restart before KubeRay has deleted the worker": {
+			steps: []plan.Step{shrink}, gracePeriod: 30, want: []string{drain, "300: patch"},
+			after10s: func(t *testing.T, s *stopEnv) {
+				time.Sleep(291 * time.Second)
+				restart(t, s)
+			},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -137,8 +137,10 @@ func (r *resizer) resize(ctx context.Context, s plan.ResizeWorkerGroup, began ti
 	staying = slices.DeleteFunc(staying, func(uid types.UID) bool {
 		return slices.ContainsFunc(removed, func(worker plan.RemovedWorker) bool { return worker.UID == string(uid) })
 	})
-	r.shortenGracePeriods(ctx, r.ray.kube, running, removed)
 	r.reportResize(s, removed)
+	if r.awaitDeletionByKubeRay(ctx, removed) {
+		r.shortenGracePeriods(ctx, r.ray.kube, running, removed)
+	}
 	return nil
 }
 
