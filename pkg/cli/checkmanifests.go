@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"sigs.k8s.io/yaml"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -25,13 +26,14 @@ import (
 func manifestsIn(data []byte) ([]*unstructured.Unstructured, error) {
 	objects, err := manifest.DecodeObjects(bytes.NewReader(data))
 	if err != nil {
-		first, _, _ := bytes.Cut(data, []byte("\n---"))
-		if objects, _ = manifest.DecodeObjects(bytes.NewReader(first)); len(objects) == 0 || isConfiguration(objects[0]) {
+		first := &unstructured.Unstructured{}
+		_ = yaml.Unmarshal(data, &first.Object) // This reads only the first document. If that fails, the object has no kind.
+		if first.GetAPIVersion() == "" || first.GetKind() == "" || isConfiguration(first) {
 			return nil, nil
 		}
 		return nil, err
 	}
-	if slices.ContainsFunc(objects, isConfiguration) || (len(objects) == 1 && !canCheck(objects[0])) {
+	if slices.ContainsFunc(objects, isConfiguration) {
 		return nil, nil
 	}
 	return objects, nil
@@ -57,8 +59,10 @@ func splitConfiguration(data []byte) (text []byte, others []*unstructured.Unstru
 	return nil, nil
 }
 
+// isConfiguration is also true for a configuration with a mistake in its apiVersion or kind, which must not pass as some other object.
 func isConfiguration(u *unstructured.Unstructured) bool {
-	return strings.HasSuffix(u.GroupVersionKind().Group, "capmgr.io") && strings.HasSuffix(u.GetKind(), "Configuration")
+	isOurs := strings.Contains(u.GetAPIVersion(), "capmgr") || strings.HasPrefix(u.GetKind(), "CapacityManager")
+	return isOurs && (strings.HasSuffix(u.GetKind(), "Configuration") || u.Object["metadata"] == nil)
 }
 
 func isQueue(u *unstructured.Unstructured) bool { return groupKindOf(u) == "Queue.scheduling.run.ai" }
