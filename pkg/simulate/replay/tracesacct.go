@@ -33,6 +33,7 @@ func openSacct(header string, headerLine int, text string) (*table, error) {
 		}
 	}
 	var translated strings.Builder
+	var notRun []int
 	out, number := csv.NewWriter(&translated), headerLine
 	for line := range strings.Lines(text) {
 		number++
@@ -42,13 +43,16 @@ func openSacct(header string, headerLine int, text string) (*table, error) {
 		case len(row.values) != len(names):
 			return nil, fmt.Errorf("line %d: has %d fields, and the header %d; leave out the fields that may contain |, such as JobName",
 				number, len(row.values), len(names))
-		case !row.isStep():
+		case row.isStep():
+		case row.hasNotRun():
+			notRun = append(notRun, number)
+		default:
 			cells = row.cells()
 		}
 		_ = out.Write(cells) // A strings.Builder never fails.
 	}
 	out.Flush()
-	return &table{header: sacctColumns, headerLine: headerLine, rows: newCSVReader(translated.String(), ',')}, nil
+	return &table{header: sacctColumns, headerLine: headerLine, rows: newCSVReader(translated.String(), ','), notRun: notRun}, nil
 }
 
 type sacctRow struct{ names, values []string }
@@ -66,12 +70,15 @@ func (r sacctRow) field(choices ...string) string {
 // isStep reports whether the row is a step such as 17.batch, which repeats the GPUs of its job.
 func (r sacctRow) isStep() bool { return strings.Contains(r.field("jobid", "jobidraw"), ".") }
 
+// hasNotRun reports whether the job is pending, or was canceled before it started.
+func (r sacctRow) hasNotRun() bool {
+	elapsed := r.field("elapsed", "elapsedraw")
+	return elapsed != "" && strings.Trim(elapsed, "0:") == ""
+}
+
 func (r sacctRow) cells() []string {
 	elapsed, limit, perPod := withHours(r.field("elapsed", "elapsedraw")), withHours(r.field("timelimit")), 1
 	gpus, nodes := parseTRES(r.field("alloctres", "reqtres"))
-	if elapsed != "" && strings.Trim(elapsed, "0:") == "" { // The job has never started, so it has never had its GPUs.
-		gpus = 0
-	}
 	if nodes > 0 && gpus%nodes == 0 {
 		perPod = gpus / nodes
 	}
