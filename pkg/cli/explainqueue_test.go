@@ -98,3 +98,13 @@ func TestQuotasOfChildrenExceedTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueWhoseNamespaceIsNotScheduled(t *testing.T) {
+	q := &queuev2.Queue{ObjectMeta: metav1.ObjectMeta{Name: "a", Annotations: map[string]string{v1alpha1.AllowedNamespacesAnnotation: "ml,vision"}}}
+	config := &v1alpha1.Config{}
+	config.Ray.Namespaces = []string{"ml"}
+	notes := strings.Join(explanationOf("a", map[string]*queuev2.Queue{"a": q}, config).Notes, "\n")
+	if !strings.Contains(notes, "Add vision to ray.namespaces") {
+		t.Errorf("got the notes %q", notes)
+	}
+}

@@ -73,3 +73,15 @@ func TestBudgetWarningNeedsNoCluster(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningAboutANamespaceThatIsNotScheduled(t *testing.T) {
+	newHome(t)
+	config := tempFile(t, "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\nray: {namespaces: [ml]}\n")
+	warnings, root := &strings.Builder{}, NewCommand()
+	root.SetArgs(strings.Fields("create queue a --dry-run --gpus 2 --namespaces ml,vision --config " + config))
+	root.SetOut(io.Discard)
+	root.SetErr(warnings)
+	if err := root.ExecuteContext(t.Context()); err != nil || !strings.Contains(warnings.String(), "Add vision to ray.namespaces") {
+		t.Errorf("got %v and %q", err, warnings)
+	}
+}
