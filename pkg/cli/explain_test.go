@@ -95,6 +95,25 @@ func TestEveryPartHasOneSentencePerLine(t *testing.T) {
 	}
 }
 
+// The last sentence about what comes next need not be about the start.
+func TestEstimateHasItsOwnSentence(t *testing.T) {
+	now, next := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC), "It tries to preempt on Jan 8 at the latest (reclaimTimeout)"
+	for want, status := range map[string]plan.Status{
+		"It is expected to start in 4h.\n":           {Reason: plan.NoNodeFits, ETA: now.Add(4 * time.Hour)},
+		"It was expected to start 1m ago.\n":         {Reason: plan.NoNodeFits, ETA: now.Add(-time.Minute)},
+		"Its next pod is expected to start in 4m.\n": {Reason: plan.Running, ETA: now.Add(4 * time.Minute)},
+		"The next attempt is in 3m.\n":               {Reason: plan.BackingOff, ETA: now.Add(3 * time.Minute), ETAIsRetry: true},
+		"":                                           {Reason: plan.BackingOff, ETA: now.Add(-time.Minute), ETAIsRetry: true},
+	} {
+		var out strings.Builder
+		status.NextAction = message.Plain(next)
+		printStatus(&out, status, now, 0)
+		if _, got, found := strings.Cut(out.String(), next+".\n"); !found || strings.TrimLeft(got, " ") != want {
+			t.Errorf("got\n%s\nwant the last line %q", &out, want)
+		}
+	}
+}
+
 // explain does what the command does if no manager answers.
 func explain(ctx context.Context, p Printer, c client.Client, namespace string, target Target) error {
 	statuses, err := statusesOf(ctx, withoutConfig(c), namespace, target)

@@ -40,14 +40,13 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 		}
 	}
 	row(v.State(), v.Message)
-	if !v.NextAction.IsZero() {
-		eta := ""
+	if next := v.NextAction; !next.IsZero() {
 		if wait := v.ETA.Sub(now); wait > 0 {
-			eta = fmt.Sprintf(" (%s in %s)", v.ETAName(), message.Duration(wait.Round(time.Second)))
+			next = v.NextActionWithETA("is", "in "+message.Duration(wait.Round(time.Second)))
 		} else if !v.ExpectedStart().IsZero() {
-			eta = fmt.Sprintf(" (was expected %s ago)", message.Duration((-wait).Round(time.Second)))
+			next = v.NextActionWithETA("was", message.Duration((-wait).Round(time.Second))+" ago")
 		}
-		row(nextHeading, message.Format("%s%s", v.NextAction, eta))
+		row(nextHeading, next)
 	}
 	if !v.Advice.IsZero() {
 		row(adviceHeading, v.Advice)

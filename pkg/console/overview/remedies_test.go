@@ -92,7 +92,7 @@ func TestTheNextAttemptIsNotAStart(t *testing.T) {
 	s.NodeGroups[0].LaunchFailures = []snapshot.LaunchFailure{{Cause: snapshot.QuotaExceeded, First: s.Now, Last: s.Now, Count: 1}}
 	in := incidents.Decide(s)
 	status, err := plan.ParseStatus(in.Plan.Statuses[0].Text())
-	if next := status.WithStartTime(s.Now, "15:04").NextAction.String(); err != nil || !strings.Contains(next, "(next attempt at ") {
+	if next := status.WithStartTime(s.Now, "15:04").NextAction.String(); err != nil || !strings.Contains(next, "The next attempt is at ") {
 		t.Errorf("got %q and the error %v", next, err)
 	}
 	if at := overview.Of(in).Waiting[0].Expected; !at.IsZero() {

@@ -117,7 +117,7 @@ func TestFprint(t *testing.T) {
 		},
 	}
 	want := `terminate i-1 (n1) of g5: idle for 5m0s
-raycluster/ml/train (queue team-a): WaitingForNodes: no free capacity for 5 pods. Buying 4 x g5 ($4.02/h) (expected at 09:04:00 UTC).
+raycluster/ml/train (queue team-a): WaitingForNodes: no free capacity for 5 pods. Buying 4 x g5 ($4.02/h). It is expected to start at 09:04:00 UTC.
 pod/ml/serve (no queue): QueueNotFound: it names no queue. Set the label.
 `
 	var got strings.Builder

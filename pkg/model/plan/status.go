@@ -243,17 +243,21 @@ func (s Status) Sentence() string {
 // for it. See Clock for now and layout.
 func (s Status) WithStartTime(now time.Time, layout string) Status {
 	if !s.NextAction.IsZero() && !s.ETA.IsZero() {
-		s.NextAction = message.Format("%s (%s at %s)", s.NextAction, s.ETAName(), Clock(s.ETA, now, layout))
+		s.NextAction = s.NextActionWithETA("is", "at "+Clock(s.ETA, now, layout))
 	}
 	return s
 }
 
-// ETAName returns the words that introduce the ETA, as in "expected at 09:00".
-func (s Status) ETAName() string {
-	if s.ETAIsRetry {
-		return "next attempt"
+// NextActionWithETA takes the verb "is" or "was", and a time such as "in 4m". The ETA gets a sentence of its own, because the next action
+// may end with a sentence about something else.
+func (s Status) NextActionWithETA(verb, when string) message.Text {
+	switch {
+	case s.ETAIsRetry:
+		return s.NextAction.Then("The next attempt %s %s", verb, when)
+	case s.Reason == Running:
+		return s.NextAction.Then("Its next pod %s expected to start %s", verb, when)
 	}
-	return "expected"
+	return s.NextAction.Then("It %s expected to start %s", verb, when)
 }
 
 // ExpectedStart returns when the gang is expected to start, or zero if that is not known.
