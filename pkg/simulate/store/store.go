@@ -29,6 +29,7 @@ type Object interface {
 // Store is a set of objects with one watcher. It is not safe for concurrent use.
 type Store struct {
 	tables  map[reflect.Type]*table
+	order   []reflect.Type // order has the keys of tables, as Objects lists them.
 	byUID   map[types.UID]Object
 	version uint64
 	watcher func(before, after Object)
@@ -88,7 +89,8 @@ func (s *Store) replace(old, o Object) {
 	t := s.tables[reflect.TypeOf(o)]
 	if t == nil {
 		t = newTable()
-		s.tables[reflect.TypeOf(o)] = t
+		s.tables[reflect.TypeOf(o)], s.order = t, append(s.order, reflect.TypeOf(o))
+		slices.SortFunc(s.order, compareTypes)
 	}
 	if old != nil {
 		delete(s.byUID, old.GetUID())
@@ -105,21 +107,21 @@ func (s *Store) Find(o Object) Object { return s.table(reflect.TypeOf(o)).byName
 
 // Objects returns all objects, sorted by type and name. Pods come last, after everything that they refer to.
 func (s *Store) Objects() []Object {
-	pods := reflect.TypeFor[*corev1.Pod]()
-	var order []reflect.Type
-	for t := range s.tables {
-		if t != pods {
-			order = append(order, t)
-		}
-	}
-	slices.SortFunc(order, func(a, b reflect.Type) int {
-		return cmp.Or(cmp.Compare(a.Elem().Name(), b.Elem().Name()), cmp.Compare(a.Elem().PkgPath(), b.Elem().PkgPath()))
-	})
 	all := make([]Object, 0, len(s.byUID))
-	for _, t := range append(order, pods) {
+	for _, t := range s.order {
 		all = append(all, s.table(t).list()...)
 	}
 	return all
+}
+
+func compareTypes(a, b reflect.Type) int {
+	switch reflect.TypeFor[*corev1.Pod]() {
+	case a:
+		return 1
+	case b:
+		return -1
+	}
+	return cmp.Or(cmp.Compare(a.Elem().Name(), b.Elem().Name()), cmp.Compare(a.Elem().PkgPath(), b.Elem().PkgPath()))
 }
 
 // Version returns the highest resource version so far. Controllers use it where real ones generate a random suffix.

@@ -107,6 +107,9 @@ func (t *table) unindex(o Object) {
 
 // sorted returns the objects by namespace and name.
 func sorted[T Object](objects index) []T {
+	if len(objects) == 0 {
+		return []T{}
+	}
 	keys := slices.AppendSeq(make([]key, 0, len(objects)), maps.Keys(objects))
 	slices.SortFunc(keys, key.compare)
 	list := make([]T, len(keys))
