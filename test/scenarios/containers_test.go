@@ -55,8 +55,8 @@ func runContainers(s *scenario, args []string) (string, error) {
 			return "", err
 		}
 	}
-	others, since := s.world.Containers, s.world.Now
-	s.world.Containers = func(p *corev1.Pod, now time.Time) time.Time {
+	others, since := s.world.Containers(), s.world.Now
+	s.world.RunContainers(func(p *corev1.Pod, now time.Time) time.Time {
 		switch {
 		case pattern.MatchString(p.Name):
 			bound := state.PodScheduledCondition(p).LastTransitionTime.Time
@@ -69,7 +69,7 @@ func runContainers(s *scenario, args []string) (string, error) {
 			return others(p, now)
 		}
 		return time.Time{}
-	}
+	})
 	return "", nil
 }
 

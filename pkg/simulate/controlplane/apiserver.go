@@ -35,14 +35,13 @@ type APIServer struct {
 	OtherWebhooks []func(*corev1.Pod)
 	// AddsGPUToleration enables the admission plugin ExtendedResourceToleration, as EKS and GKE do.
 	AddsGPUToleration bool
-	// Containers lets containers start slowly or fail. If it is nil, a pod is ready as soon as it has a node.
-	Containers ContainerScript
 	// PodInterval is the pause between two pods of one owner. If it is zero, controllers create their pods at once.
 	PodInterval time.Duration
 
 	capmgr      Capmgr
 	controllers []controller
 	pacer       *pacer
+	containers  *containerRunner
 	limit       podLimit
 }
 

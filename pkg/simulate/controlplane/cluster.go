@@ -52,6 +52,7 @@ type Capmgr interface {
 func New(now time.Time, capmgr Capmgr) *Cluster {
 	api := &APIServer{Now: now, Objects: store.New(), capmgr: capmgr, limit: defaultPodLimit()}
 	api.pacer = &pacer{api: api, backlogs: map[types.UID]*backlog{}}
+	api.containers = &containerRunner{api: api, settled: map[types.UID]bool{}}
 	c := &Cluster{
 		APIServer: api,
 		kubelets:  &kubelets{api: api, hanging: map[types.UID]bool{}},
@@ -75,7 +76,7 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		c.kubeRay,
 		&rolloutController{api: api, apps: c.apps, isEnabled: &c.CompletesRollouts},
 		&claimController{api: api},
-		&containerRunner{api: api},
+		api.containers,
 	}
 	return c
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
@@ -13,32 +14,50 @@ import (
 // ContainerScript sets the status that a bound pod has at some time, and returns when it changes next, or zero if it never does.
 type ContainerScript func(p *corev1.Pod, now time.Time) (next time.Time)
 
-// containerRunner keeps the statuses of pods in line with APIServer.Containers.
+// RunContainers lets containers start slowly or fail. The script applies to existing pods too, from the next call of Advance. Without
+// one, a pod is ready as soon as it has a node.
+func (a *APIServer) RunContainers(script ContainerScript) {
+	a.containers.script = script
+	clear(a.containers.settled)
+}
+
+// Containers returns the script of RunContainers, or nil.
+func (a *APIServer) Containers() ContainerScript { return a.containers.script }
+
+// containerRunner keeps the statuses of pods in line with a script.
 type containerRunner struct {
 	passive
 
-	api  *APIServer
-	next time.Time
+	api    *APIServer
+	script ContainerScript
+	next   time.Time
+	// settled has the pods whose status the script will not change again.
+	settled map[types.UID]bool
 }
 
 func (r *containerRunner) podWritten(p *corev1.Pod) {
-	if r.api.Containers == nil || p.Spec.NodeName == "" || p.DeletionTimestamp != nil || Terminated(p) {
+	if r.script == nil || p.Spec.NodeName == "" || p.DeletionTimestamp != nil || Terminated(p) {
 		return
 	}
 	changed := new(*p) // Only the status changes, and most of the time not even that.
 	changed.Status = *p.Status.DeepCopy()
-	r.next = timeline.Earliest(r.next, r.api.Containers(changed, r.api.Now))
+	next := r.script(changed, r.api.Now)
+	r.next, r.settled[p.UID] = timeline.Earliest(r.next, next), next.IsZero()
 	if !reflect.DeepEqual(&p.Status, &changed.Status) {
 		r.api.Put(changed.DeepCopy())
 	}
 }
 
+func (r *containerRunner) deleted(o store.Object) { delete(r.settled, o.GetUID()) }
+
 func (r *containerRunner) nextDue() time.Time { return r.next }
 
 func (r *containerRunner) runDue() {
-	if r.next = (time.Time{}); r.api.Containers != nil {
+	if r.next = (time.Time{}); r.script != nil {
 		for _, p := range store.List[*corev1.Pod](r.api.Objects) {
-			r.podWritten(p)
+			if !r.settled[p.UID] {
+				r.podWritten(p)
+			}
 		}
 	}
 }

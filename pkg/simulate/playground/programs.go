@@ -22,7 +22,7 @@ const missingTag = ":no-such-tag"
 // InventPrograms makes kubelets and dcgm-exporter report on the containers, although none runs. It is meant for invented workloads, because
 // people could take such figures about their own workloads for real ones.
 func (p *Playground) InventPrograms() {
-	p.world.Containers = pullImage
+	p.world.RunContainers(pullImage)
 	p.clock.Cycle = func() (*plan.Plan, error) {
 		p.measureGPUs()
 		decided := p.world.Decide()
