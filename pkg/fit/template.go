@@ -2,9 +2,11 @@ package fit
 
 import (
 	"maps"
+	"reflect"
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 	apiresource "k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -64,6 +66,34 @@ func Template(name string, t NodeTemplate) *corev1.Node {
 			DeclaredFeatures: t.DeclaredFeatures,
 		},
 	}
+}
+
+// Templates has the latest node that was built under each name. Every snapshot needs a node for each zone of each node group, and these
+// rarely change.
+type Templates map[string]*builtTemplate
+
+type builtTemplate struct {
+	template NodeTemplate
+	devices  []*resourcev1.ResourceSlice
+	node     *corev1.Node
+	class    string
+}
+
+// Get returns the results of Template and NodeClass. Neither its arguments nor the node may be modified afterwards.
+func (c Templates) Get(name string, t NodeTemplate, devices []*resourcev1.ResourceSlice) (node *corev1.Node, class string) {
+	b := c[name]
+	if b == nil || !b.template.equal(t) || !reflect.DeepEqual(b.devices, devices) {
+		node = Template(name, t)
+		b = &builtTemplate{t, devices, node, NodeClass(node, devices...)}
+		c[name] = b
+	}
+	return b.node, b.class
+}
+
+func (t NodeTemplate) equal(o NodeTemplate) bool {
+	return t.InstanceType == o.InstanceType && t.Zone == o.Zone && maps.Equal(t.Labels, o.Labels) && slices.Equal(t.Taints, o.Taints) &&
+		t.Allocatable == o.Allocatable && t.MaxPods == o.MaxPods && maps.Equal(t.Others, o.Others) &&
+		slices.Equal(t.DeclaredFeatures, o.DeclaredFeatures)
 }
 
 func (t NodeTemplate) resourceList() corev1.ResourceList {

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/fit"
 )
 
 // cloudCache holds the node groups and their instances, as the cloud lists them.
@@ -23,6 +24,7 @@ type cloudCache struct {
 	members         map[string]member           // members is indexed by provider ID.
 	listed          recentInstances
 	prices          publishedPrices
+	templates       fit.Templates
 }
 
 func newCloudCache(t *tracker, s *settings, nodes *nodeCache) *cloudCache {
@@ -32,6 +34,7 @@ func newCloudCache(t *tracker, s *settings, nodes *nodeCache) *cloudCache {
 		nodes:           nodes,
 		observed:        map[string]cloud.NodeGroup{},
 		sortedInstances: map[string][]cloud.Instance{},
+		templates:       fit.Templates{},
 		listed:          recentInstances{current: map[string]bool{}},
 	}
 }

@@ -140,7 +140,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 // setTemplates describes the new nodes of a group, in each of its zones.
 func (b *groupBuilder) setTemplates(g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, observed cloud.NodeGroup) {
 	g.MissingResources = b.missingResourcesOf(g.Name)
-	g.Template, g.Zones = b.newTemplate(g, config, observed, b.observedTemplate(config.Name, observed.LaunchVersion)), nil
+	g.Template, g.Zones = b.newTemplate(g.Name+"-template", g, config, observed), nil
 	for _, r := range g.Reservations {
 		if g.OnlyReserved() && r.DrainAt.After(g.Template.DrainAt) {
 			g.Template.DrainAt = r.DrainAt
@@ -161,11 +161,11 @@ func (b *groupBuilder) addZones(g *snapshot.NodeGroup, config *v1alpha1.NodeGrou
 	for _, zone := range zones {
 		in := *g
 		in.Zone = zone
-		template := b.newTemplate(&in, config, observed, b.observedTemplate(g.Name, observed.LaunchVersion))
+		template := b.newTemplate(g.Template.Name+"-"+zone, &in, config, observed)
 		template.DrainAt = g.Template.DrainAt
 		g.Zones = append(g.Zones, snapshot.GroupZone{
 			Name:           zone,
-			Template:       template.Named(template.Name+"-"+zone, ""),
+			Template:       template,
 			LaunchFailures: b.launchFailuresOf(&in),
 			Price:          b.groups.zonePrice(config, observed, zone),
 			NotSold:        b.groups.isNotSold(g, zone),

@@ -131,9 +131,8 @@ func (b *groupBuilder) gpuLabels(group cloud.NodeGroup) map[string]string {
 
 // newTemplate describes a node of a group as it will be once it is usable. It uses what earlier nodes of the group offered, if that has
 // been observed. Otherwise it uses what the cloud and the configuration declare, and what has been observed in similar groups.
-func (b *groupBuilder) newTemplate(
-	g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup, observed *memory.NodeTemplate,
-) *snapshot.Node {
+func (b *groupBuilder) newTemplate(name string, g *snapshot.NodeGroup, config *v1alpha1.NodeGroup, group cloud.NodeGroup) *snapshot.Node {
+	observed := b.observedTemplate(g.Name, group.LaunchVersion)
 	t := fit.NodeTemplate{
 		InstanceType: group.InstanceType,
 		Zone:         g.Zone,
@@ -172,8 +171,6 @@ func (b *groupBuilder) newTemplate(
 	for _, missing := range g.MissingResources {
 		delete(t.Others, corev1.ResourceName(missing.Name))
 	}
-	object := fit.Template(g.Name+"-template", t)
-	allocatable, maxPods := fit.Allocatable(object)
 	gpu := dra.Classes(b.snapshot.DeviceClasses).ExpectedTemplate(group.Template.GPUModel, group.Template.GPUMemory)
 	if observed != nil {
 		gpu = observed.GPU
@@ -182,11 +179,13 @@ func (b *groupBuilder) newTemplate(
 	if gpu != nil && t.Allocatable.MilliGPU > 0 {
 		slices = gpu.Slices(t.Allocatable.MilliGPU / 1000)
 	}
+	object, class := b.groups.templates.Get(name, t, slices)
+	allocatable, maxPods := fit.Allocatable(object)
 	earlier := b.earlierTemplate(group.Name)
 	return &snapshot.Node{
-		Name:        object.Name,
+		Name:        name,
 		Group:       g.Name,
-		Class:       fit.NodeClass(object, slices...),
+		Class:       class,
 		Zone:        g.Zone,
 		Allocatable: allocatable,
 		MaxPods:     maxPods,
