@@ -44,7 +44,7 @@ func (w *objects) checkNodes() error {
 		if report := w.gpuNodes[n.Name]; report != nil { // Pods keep a GPU that becomes unhealthy, so all reported GPUs count.
 			n = dra.WithGPUs(n, int64(len(report.GPUs)))
 		}
-		errs = append(errs, CheckNode(n, podsOn[n.Name]))
+		errs = append(errs, checkNode(n, podsOn[n.Name], w.requestsOf))
 	}
 	errs = append(errs, w.checkSharedGPUs())
 	return errors.Join(errs...)
@@ -52,12 +52,14 @@ func (w *objects) checkNodes() error {
 
 // CheckNode returns an error if the pods on a node request more than its allocatable resources. Pods on other nodes are
 // ignored.
-func CheckNode(n *corev1.Node, pods []*corev1.Pod) error {
+func CheckNode(n *corev1.Node, pods []*corev1.Pod) error { return checkNode(n, pods, fit.Requests) }
+
+func checkNode(n *corev1.Node, pods []*corev1.Pod, requestsOf func(*corev1.Pod) snapshot.Resources) error {
 	allocatable, maxPods := fit.Allocatable(n)
 	used, count := snapshot.Resources{}, 0
 	for _, p := range pods {
 		if p.Spec.NodeName == n.Name && !terminated(p) {
-			used, count = used.Add(fit.Requests(p)), count+1
+			used, count = used.Add(requestsOf(p)), count+1
 		}
 	}
 	if used.MilliCPU > allocatable.MilliCPU || used.Memory > allocatable.Memory ||
@@ -132,9 +134,9 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 		case (p.Spec.NodeName == n.Name || w.willBind(p, n)) && w.owns(r, p):
 			return false
 		case p.Spec.NodeName == n.Name:
-			free = free.Sub(fit.Requests(p))
+			free = free.Sub(w.requestsOf(p))
 		case p.Spec.NodeName == "" && w.owns(r, p):
-			pending = append(pending, fit.Requests(p))
+			pending = append(pending, w.requestsOf(p))
 		}
 	}
 	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
@@ -264,25 +266,27 @@ func (w *objects) checkEviction(e plan.Evict) error {
 
 // checkQueueUsage compares the usage of queues in a plan with the requests of their pods.
 func (w *objects) checkQueueUsage(p *plan.Plan) error {
-	var errs []error
-	for _, r := range p.Queues {
-		// A manager that has just started cannot know that the pods of a deleted RayCluster belonged to a RayJob.
-		var used, withOrphans snapshot.Resources
-		for _, pod := range w.pods {
-			if pod.Spec.NodeName == "" || terminated(pod) || pod.DeletionTimestamp != nil ||
-				!slices.Contains(w.queueAndAncestors(w.queueOf(pod)), r.Name) {
-				continue
+	// A manager that has just started cannot know that the pods of a deleted RayCluster belonged to a RayJob.
+	used, withOrphans := map[string]snapshot.Resources{}, map[string]snapshot.Resources{}
+	for _, pod := range w.pods {
+		if pod.Spec.NodeName == "" || terminated(pod) || pod.DeletionTimestamp != nil {
+			continue
+		}
+		own, usage, isOrphan := w.queueOf(pod), w.usageOf(pod), w.isOfEndedAttempt(pod) || w.isWorkerToDelete(pod)
+		for _, name := range w.queueAndAncestors(own) {
+			if name != own && p.Queue(own).Invalid != "" {
+				break // An invalid queue is not part of the tree.
 			}
-			if own := p.Queue(w.queueOf(pod)); own.Name != r.Name && own.Invalid != "" {
-				continue // An invalid queue is not part of the tree.
-			}
-			if withOrphans = withOrphans.Add(w.usageOf(pod)); !w.isOfEndedAttempt(pod) && !w.isWorkerToDelete(pod) {
-				used = used.Add(w.usageOf(pod))
+			if withOrphans[name] = withOrphans[name].Add(usage); !isOrphan {
+				used[name] = used[name].Add(usage)
 			}
 		}
-		if r.Allocated != used && r.Allocated != withOrphans {
+	}
+	var errs []error
+	for _, r := range p.Queues {
+		if r.Allocated != used[r.Name] && r.Allocated != withOrphans[r.Name] {
 			errs = append(errs, fmt.Errorf("usage of queue %s is %s in the plan, and %s by its pods",
-				r.Name, r.Allocated, used))
+				r.Name, r.Allocated, used[r.Name]))
 		}
 	}
 	return errors.Join(errs...)
@@ -327,7 +331,7 @@ func (w *objects) owns(r *v1alpha1.CapacityRequest, p *corev1.Pod) bool {
 	if s := p.Spec.SchedulingGroup; s != nil && r.Spec.Gang.Kind == "PodGroup" {
 		return r.Namespace == p.Namespace && r.Spec.Gang.Name == *s.PodGroupName
 	}
-	for uid := p.UID; uid != ""; uid = w.controllers[uid] {
+	for uid := p.UID; uid != ""; uid = w.controllerOf(uid) {
 		if uid == r.Spec.Gang.UID {
 			return true
 		}
@@ -374,8 +378,8 @@ func (w *objects) queueAndAncestors(queue string) []string {
 }
 
 // usageOf returns what a pod uses, with its part of shared GPUs and the GPUs that it claims from templates.
-func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
-	r := fit.Requests(p)
+func (w *World) usageOf(p *corev1.Pod) snapshot.Resources {
+	r := w.requestsOf(p)
 	for _, claim := range store.Owned[*resourcev1.ResourceClaim](w.Objects, p.UID) {
 		for _, request := range claim.Spec.Devices.Requests {
 			if len(p.Spec.ResourceClaims) > 0 && request.Exactly != nil {
@@ -398,8 +402,9 @@ func (w *objects) usageOf(p *corev1.Pod) snapshot.Resources {
 	return r
 }
 
-func (w *objects) gpuMemory(node string) int64 {
-	if report := w.gpuNodes[node]; report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
+func (w *World) gpuMemory(node string) int64 {
+	report := store.Get[*v1alpha1.GPUNode](w.Objects, "", node)
+	if report != nil && len(report.GPUs) > 0 && report.GPUs[0].Memory.Value() > 0 {
 		return report.GPUs[0].Memory.Value()
 	}
 	if n := w.Node(node); n != nil {

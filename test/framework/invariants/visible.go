@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -12,11 +13,12 @@ import (
 )
 
 // visible returns what an administrator can see of the cluster.
-func (w *objects) visible() judge.Cluster {
+func (w *World) visible() judge.Cluster {
 	c := judge.Cluster{
 		Now: w.Now, Config: w.Config, Queues: store.List[*queuev2.Queue](w.Objects), Requests: w.Requests(),
 		Object: func(uid types.UID) metav1.Object { return store.ByUID[store.Object](w.Objects, uid) },
 	}
+	c.Pods = make([]judge.Pod, 0, store.Count[*corev1.Pod](w.Objects))
 	for _, p := range w.Pods() {
 		if !terminated(p) && !w.BelongsToNode(p) && sharing.HeldGroup(p, w.Config.LeaderElection.Namespace) == "" {
 			used := w.usageOf(p)
@@ -29,7 +31,7 @@ func (w *objects) visible() judge.Cluster {
 	return c
 }
 
-func (w *objects) visibleGroup(configured *v1alpha1.NodeGroup) judge.Group {
+func (w *World) visibleGroup(configured *v1alpha1.NodeGroup) judge.Group {
 	g := w.Groups[configured.Name]
 	out := judge.Group{
 		Name: g.Name, GPUs: g.Shape.GPUs, Price: g.PricePerHour, IsSpot: g.CapacityType == v1alpha1.CapacityTypeSpot,
@@ -38,6 +40,7 @@ func (w *objects) visibleGroup(configured *v1alpha1.NodeGroup) judge.Group {
 	if configured.HourlyPrice != nil {
 		out.Price = float64(configured.HourlyPrice.Micros()) / 1e6
 	}
+	out.Instances = make([]judge.Instance, 0, len(g.Instances))
 	for _, i := range g.Instances {
 		out.Instances = append(out.Instances, judge.Instance{
 			ID: i.ID, Request: i.CapacityRequest, Launched: i.Launched, Node: w.Node(i.Node),

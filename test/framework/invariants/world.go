@@ -9,10 +9,12 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -34,6 +36,9 @@ type World struct {
 		Check(judge.Cluster) []judge.Violation
 	}
 
+	// requests caches requestsOf.
+	requests map[*corev1.Pod]snapshot.Resources
+
 	// lastPlan is the latest plan, which was made for lastObjects and lastGroups.
 	lastPlan    *plan.Plan
 	lastObjects []store.Object
@@ -42,7 +47,10 @@ type World struct {
 
 // Check returns a World that checks the plans for a simulated cluster.
 func Check(w *simulate.World) *World {
-	return &World{World: w, Evictions: map[string]int{}, lostHolder: map[types.UID]bool{}, Judge: &judge.Limits{}}
+	return &World{
+		World: w, Evictions: map[string]int{}, Judge: &judge.Limits{},
+		lostHolder: map[types.UID]bool{}, requests: map[*corev1.Pod]snapshot.Resources{},
+	}
 }
 
 // Decide returns the plan for the current state.
@@ -57,14 +65,14 @@ func (w *World) Apply(p *plan.Plan) error {
 	var errs []error
 	current := p == w.lastPlan && slices.Equal(w.Objects.Objects(), w.lastObjects) && reflect.DeepEqual(w.ListedGroups(), w.lastGroups)
 	seen := w.list()
-	w.Judge.Note(seen.visible())
+	w.Judge.Note(w.visible())
 	if current {
 		errs = append(errs, seen.checkQueueUsage(p))
 	}
 	errs = append(errs, w.ApplyWith(p, w.applyStep))
 	if len(p.Steps) > 0 {
 		seen = w.list()
-		for _, v := range w.Judge.Check(seen.visible()) {
+		for _, v := range w.Judge.Check(w.visible()) {
 			errs = append(errs, v)
 		}
 	}
@@ -76,13 +84,13 @@ func (w *World) Apply(p *plan.Plan) error {
 }
 
 // ShowJudge lets the judge see what others have done to the cluster.
-func (w *World) ShowJudge() { w.Judge.Note(w.list().visible()) }
+func (w *World) ShowJudge() { w.Judge.Note(w.visible()) }
 
 // AsCapmgr makes a change for which the judge holds capmgr responsible. It serves to test the judge.
 func (w *World) AsCapmgr(change func()) []judge.Violation {
 	w.ShowJudge()
 	change()
-	return w.Judge.Check(w.list().visible())
+	return w.Judge.Check(w.visible())
 }
 
 // isOfSuspendedJob reports whether a step was skipped because the same plan suspends a RayJob, whose cluster the simulated KubeRay deletes
@@ -96,9 +104,7 @@ func isOfSuspendedJob(skipped string, p *plan.Plan) bool {
 
 func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
 	skipped := len(w.Skipped())
-	before := w.list()
-	before.steps = p.Steps
-	violation := before.checkBefore(step)
+	violation := w.checkBefore(p, step)
 	err := w.ApplyStep(p, step)
 	skipped = len(w.Skipped()) - skipped
 	switch s := step.(type) {
@@ -120,23 +126,26 @@ func (w *World) applyStep(p *plan.Plan, step plan.Step) error {
 }
 
 // checkBefore checks a step against the state that it is applied to.
-func (w *objects) checkBefore(step plan.Step) (err error) {
+func (w *World) checkBefore(p *plan.Plan, step plan.Step) (err error) {
 	switch s := step.(type) {
 	case plan.Evict:
-		return w.checkEviction(s)
+		return w.list().checkEviction(s)
 	case plan.ResizeWorkerGroup:
-		return w.checkResize(s)
+		return w.list().checkResize(s)
 	case plan.TerminateNode:
 		if g := w.Groups[s.Group]; g.Instance(s.Instance) != nil {
-			return w.checkTermination(s, g, g.Instance(s.Instance))
+			return w.list().checkTermination(s, g, g.Instance(s.Instance))
 		}
 	case plan.Bind:
+		seen := w.list()
+		seen.steps = p.Steps
 		for _, a := range s.Assignments {
 			key := types.NamespacedName{Namespace: a.Namespace, Name: a.Pod}
-			if p := w.pods[key].DeepCopy(); p != nil {
-				p.Spec.NodeName = a.Node
-				err = errors.Join(err, w.checkBind(p))
-				w.pods[key] = p
+			if seen.pods[key] != nil {
+				bound := *seen.pods[key]
+				bound.Spec.NodeName = a.Node
+				err = errors.Join(err, seen.checkBind(&bound))
+				seen.pods[key] = &bound
 			}
 		}
 	}
