@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -158,9 +159,15 @@ func (s *scenario) trueActivity(name string) reference.Activity {
 
 // reportActivity lets the Ray heads and the agents report what they see now.
 func (s *scenario) reportActivity() error {
+	podsOf := map[string][]*corev1.Pod{}
+	for _, p := range s.world.Pods() {
+		if cluster := p.Labels[ray.ClusterLabel]; p.Spec.NodeName != "" {
+			podsOf[cluster] = append(podsOf[cluster], p)
+		}
+	}
 	for _, rc := range store.List[*rayv1.RayCluster](s.world.Objects) {
 		if a := s.activityOf(rc.Name); !a.isSilent {
-			report := s.rayStateOf(rc, a)
+			report := s.rayStateOf(podsOf[rc.Name], a)
 			s.runProgram(rc, a, &report)
 			s.world.ReportHead(rc.UID, report)
 		}
@@ -201,12 +208,10 @@ func (s *scenario) gpusOf(n *corev1.Node) (gpus []v1alpha1.GPU) {
 	return gpus
 }
 
-func (s *scenario) rayStateOf(rc *rayv1.RayCluster, a activity) (out demand.State) {
+func (s *scenario) rayStateOf(pods []*corev1.Pod, a activity) (out demand.State) {
 	out.Drivers = demand.Drivers{Use: snapshot.NotInUse, LastEnded: a.lastDriverEnded()}
-	for _, p := range s.world.Pods() {
-		if p.Labels[ray.ClusterLabel] != rc.Name || p.Spec.NodeName == "" {
-			continue
-		}
+	out.Nodes = slices.Grow(out.Nodes, len(pods))
+	for _, p := range pods {
 		n := demand.Node{ID: string(p.UID), Pod: p.Name, Group: p.Labels[ray.GroupLabel], Status: demand.Running}
 		if isHead := n.Group == ray.HeadGroup; isHead && !a.headBusy || !isHead && !a.workersBusy {
 			n.Status, n.IdleFor = demand.Idle, max(time.Millisecond, s.world.Now.Sub(a.began(activity.hasNoTasks)))
