@@ -42,7 +42,7 @@ func TestFortnights(t *testing.T) {
 			s, err := playFortnight(t, f, "")
 			if err == nil && s.guarantees.Bill().Moves > 0 {
 				var unmoved *scenario
-				if unmoved, err = playFortnight(t, f.WithoutOptionalMoves(), ""); err == nil {
+				if unmoved, err = playForBill(t, f.WithoutOptionalMoves()); err == nil {
 					s.guarantees.CompareWith(unmoved.guarantees.Bill())
 				}
 			}
@@ -72,6 +72,18 @@ func playFortnight(t *testing.T, f *generate.Fortnight, rule string) (*scenario,
 		t.Fatal(err)
 	}
 	s.onlyRule = rule
+	_, err = s.runAll(eventsOf(archive))
+	return s, err
+}
+
+// playForBill plays a fortnight whose violations nobody reads, so it does not run `capmgr status`.
+func playForBill(t *testing.T, f *generate.Fortnight) (*scenario, error) {
+	archive := f.Scenario()
+	s, err := newScenario(archive)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.nextStatusAt = startTime.AddDate(1, 0, 0)
 	_, err = s.runAll(eventsOf(archive))
 	return s, err
 }
