@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// A trouble begins at a time, and is over three days later at the latest.
+// A trouble begins at the given time, unless it has a time of its own. It is over three days later at the latest.
 type trouble func(t team, d dice, at time.Duration) episode
 
 // troubles has what goes wrong, and how often it does in a fortnight.
@@ -21,6 +21,7 @@ var troubles = []struct {
 	{team.drawFailedStart, []int{0, 1}},
 	{team.drawSlip, []int{0, 1}},
 	{team.drawRestart, []int{2, 4}},
+	{team.drawBusyDay, []int{0, 1}},
 }
 
 func (t team) drawTroubles(d dice) (all []episode) {
@@ -49,12 +50,22 @@ func (team) drawInterruption(d dice, at time.Duration) (e episode) {
 	return e
 }
 
-func (t team) drawShortage(d dice, at time.Duration) (e episode) {
+func (t team) drawShortage(d dice, at time.Duration) episode {
 	end := at + d.span(5*time.Minute, oneOf(d, time.Hour, 3*time.Hour, 12*time.Hour))
-	isSoldOut := oneOf(d, market.hasOneGPU, market.hasOneGPU,
+	return t.sellOut(d, at, end, oneOf(d, market.hasOneGPU, market.hasOneGPU,
 		func(m market) bool { return m.capacityType == "spot" || m.size == "xlarge" },
 		func(m market) bool { return m.size == "12xlarge" },
-		func(m market) bool { return m.size != "48xlarge" })
+		func(m market) bool { return m.size != "48xlarge" }))
+}
+
+// drawBusyDay sells out the small sizes for a working day, because the cloud's other customers keep the same hours as the team. The peak
+// of the service and the small jobs then share large nodes for hours, which a shortage at a random time hardly ever brings about.
+func (t team) drawBusyDay(d dice, _ time.Duration) episode {
+	morning := time.Duration(oneOf(d, workdays[1:]...)) * day
+	return t.sellOut(d, morning-d.span(0, time.Hour), morning+d.span(8*time.Hour, 12*time.Hour), market.hasOneGPU)
+}
+
+func (t team) sellOut(d dice, at, end time.Duration, isSoldOut func(market) bool) (e episode) {
 	for _, g := range t.groups {
 		if isSoldOut(g) {
 			e.at(at, "deliver %s %d insufficient capacity", g.name, oneOf(d, 0, 0, 0, 1))

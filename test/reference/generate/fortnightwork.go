@@ -7,6 +7,8 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 )
 
+var workdays = []int{0, 1, 2, 3, 4, 7, 8, 9, 10, 11}
+
 // drawWork returns the workloads of a fortnight, which begins on a Monday at nine.
 func (t team) drawWork(d dice) []episode {
 	all, peak := []episode(nil), t.prod
@@ -19,7 +21,7 @@ func (t team) drawWork(d dice) []episode {
 		all = append(all, t.drawTraining(d, fmt.Sprint("train", k), at, runtime))
 		at += d.span(runtime*3/4, runtime*3/2)
 	}
-	for _, n := range []int{0, 1, 2, 3, 4, 7, 8, 9, 10, 11} {
+	for _, n := range workdays {
 		morning := time.Duration(n) * day
 		for k := range d.between(3, 8+t.gpus/8) {
 			all = append(all, t.drawSmallJob(d, fmt.Sprintf("job%02d%02d", n+1, k+1), morning+d.span(0, 9*time.Hour)))
