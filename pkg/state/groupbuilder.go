@@ -28,8 +28,6 @@ type groupBuilder struct {
 	assumed   *assumptions
 	memory    *memory.Memory
 
-	// buyers has the queue of each request.
-	buyers         map[types.NamespacedName]string
 	launchFailures map[launchScope]snapshot.LaunchFailure
 	// templatesByProfile indexes the observed templates by daemonProfile. It is nil until it is needed.
 	templatesByProfile map[string][]*memory.NodeTemplate
@@ -41,10 +39,6 @@ func (b *groupBuilder) addNodeGroups() {
 	b.memory.ObserveBootTimes(b.requests)
 	b.groups.listed.expire(b.snapshot.Now)
 	b.groups.agePrices(b.snapshot.Now)
-	b.buyers = make(map[types.NamespacedName]string, len(b.requests))
-	for _, r := range b.requests {
-		b.buyers[requestKey(r)] = r.Spec.Queue
-	}
 	for k := range b.config.NodeGroups {
 		config := &b.config.NodeGroups[k]
 		g := &snapshot.NodeGroup{
@@ -218,8 +212,10 @@ func (b *groupBuilder) orphanedRequest(i cloud.Instance) string {
 }
 
 func (b *groupBuilder) queueOfBuyer(i cloud.Instance) string {
-	namespace, name, _ := strings.Cut(i.CapacityRequest, "/")
-	return b.buyers[types.NamespacedName{Namespace: namespace, Name: name}]
+	if r := b.purchases.requestTagged(i.CapacityRequest); r != nil {
+		return r.Spec.Queue
+	}
+	return ""
 }
 
 // addUnlistedInstances adds the instances that the status of a request names but the cloud does not list yet, unless an open request

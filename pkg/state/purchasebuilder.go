@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -36,9 +37,6 @@ func (b *purchaseBuilder) addWarmPurchaseAttempts() {
 // request counts as a purchase of its own.
 func (b *purchaseBuilder) addRecentPurchases() {
 	known := map[string]bool{}
-	for _, r := range b.requests {
-		known[r.Namespace+"/"+r.Name] = true
-	}
 	for _, p := range b.purchases.recentPurchases(b.snapshot.Now, b.requests) {
 		known[p.Request] = true
 		b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases, snapshot.RecentPurchase{
@@ -50,8 +48,8 @@ func (b *purchaseBuilder) addRecentPurchases() {
 	}
 	for _, g := range b.groups.observed {
 		for _, i := range g.Instances {
-			if i.CapacityRequest != "" && !known[i.CapacityRequest] &&
-				b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow {
+			if i.CapacityRequest != "" && b.snapshot.Now.Sub(i.Launched) < snapshot.PurchaseWindow &&
+				!known[i.CapacityRequest] && b.purchases.requestTagged(i.CapacityRequest) == nil {
 				b.snapshot.RecentPurchases = append(b.snapshot.RecentPurchases,
 					snapshot.RecentPurchase{At: i.Launched, Nodes: 1})
 			}
@@ -64,13 +62,20 @@ func (b *purchaseBuilder) addRecentPurchases() {
 
 // addCapacityRequests adds the open CapacityRequests.
 func (b *purchaseBuilder) addCapacityRequests() {
-	refusals := map[snapshot.GangID]int32{}
+	type buyer struct {
+		namespace, kind, name string
+		uid                   types.UID
+	}
+	buyerOf := func(r *v1alpha1.CapacityRequest) buyer {
+		return buyer{r.Namespace, r.Spec.Gang.Kind, r.Spec.Gang.Name, r.Spec.Gang.UID}
+	}
+	refusals := map[buyer]int32{}
 	for _, r := range b.requests {
 		if slices.ContainsFunc(r.Status.Nodes, hasShortage) && !isPartlyFilled(r) {
-			refusals[gangOf(r)]++
+			refusals[buyerOf(r)]++
 		}
 	}
-	for _, r := range b.purchases.requests {
+	for _, r := range b.purchases.inOrder {
 		if isClosed(r) || r.DeletionTimestamp != nil {
 			continue
 		}
@@ -84,7 +89,7 @@ func (b *purchaseBuilder) addCapacityRequests() {
 			Warm:      r.Spec.Gang.KeepsWarm(),
 			IsCanary:  isCanary(r),
 
-			EarlierRefusals: refusals[gangOf(r)],
+			EarlierRefusals: refusals[buyerOf(r)],
 		}
 		if r.Spec.Gang.ReplacesNode() {
 			request.Replaces = r.Spec.Gang.Name
@@ -161,7 +166,8 @@ func (b *purchaseBuilder) requestedInstances(r *v1alpha1.CapacityRequest, group 
 func (b *purchaseBuilder) observeBoots() {
 	before, booted := b.purchases.memory.BootedLaunches, map[string][]string{}
 	b.purchases.memory.BootedLaunches = booted
-	for key, r := range b.purchases.requests {
+	for _, r := range b.purchases.inOrder {
+		key := requestKey(r)
 		if len(before) > 0 && isTrue(r, v1alpha1.ConditionFailed) && before[key.String()] != nil {
 			booted[key.String()] = before[key.String()]
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -26,6 +27,10 @@ type purchaseCache struct {
 	memory *memory.Memory
 
 	requests map[types.NamespacedName]*v1alpha1.CapacityRequest
+	// inOrder has the same requests, oldest first. A shortage leaves hundreds of them, which would be slow to sort for each snapshot.
+	inOrder []*v1alpha1.CapacityRequest
+	// deleted has the latest deleted request of each name, as of the last readRequests.
+	deleted map[types.NamespacedName]*v1alpha1.CapacityRequest
 	// releasing has the instances of failed purchases, which are about to be terminated.
 	releasing map[string]bool
 }
@@ -67,8 +72,10 @@ func launchFailed(r *v1alpha1.CapacityRequest) bool {
 }
 
 func byCreation(x, y *v1alpha1.CapacityRequest) int {
-	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp.Time), cmp.Compare(x.Namespace, y.Namespace),
-		cmp.Compare(x.Name, y.Name), cmp.Compare(x.UID, y.UID))
+	if order := x.CreationTimestamp.Compare(y.CreationTimestamp.Time); order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(x.Namespace, y.Namespace), cmp.Compare(x.Name, y.Name), cmp.Compare(x.UID, y.UID))
 }
 
 // AssumeRequest records a CapacityRequest as the API server returned it.
@@ -82,7 +89,9 @@ func (c *purchaseCache) AssumeRequest(r *v1alpha1.CapacityRequest) {
 		if !isNew && isKnown(old.ResourceVersion, r.ResourceVersion) {
 			return false
 		}
-		c.requests[requestKey(r)] = r.WithCurrentFields()
+		c.unlist(requestKey(r))
+		current := r.WithCurrentFields()
+		c.requests[requestKey(r)], c.inOrder = current, insertByCreation(c.inOrder, current)
 		if isNew {
 			c.pods.markOwner(r.Spec.Gang.UID) // The gang has one more purchase attempt.
 		}
@@ -104,9 +113,22 @@ func (c *purchaseCache) ForgetRequest(r *v1alpha1.CapacityRequest) {
 }
 
 func (c *purchaseCache) removeRequest(r *v1alpha1.CapacityRequest) {
-	delete(c.requests, requestKey(r))
+	c.unlist(requestKey(r))
 	c.memory.DeletedRequests[r.UID] = r.WithCurrentFields()
 	c.pods.markOwner(r.Spec.Gang.UID)
+}
+
+func (c *purchaseCache) unlist(key types.NamespacedName) {
+	if r := c.requests[key]; r != nil {
+		at, _ := slices.BinarySearchFunc(c.inOrder, r, byCreation)
+		c.inOrder = slices.Delete(c.inOrder, at, at+1)
+		delete(c.requests, key)
+	}
+}
+
+func insertByCreation(requests []*v1alpha1.CapacityRequest, r *v1alpha1.CapacityRequest) []*v1alpha1.CapacityRequest {
+	at, _ := slices.BinarySearchFunc(requests, r, byCreation)
+	return slices.Insert(requests, at, r)
 }
 
 // readRequests returns the existing and the recently deleted CapacityRequests, oldest first.
@@ -114,9 +136,19 @@ func (c *purchaseCache) readRequests(now time.Time) []*v1alpha1.CapacityRequest 
 	maps.DeleteFunc(c.memory.DeletedRequests, func(_ types.UID, r *v1alpha1.CapacityRequest) bool {
 		return now.Sub(r.CreationTimestamp.Time) > requestRetention
 	})
-	requests := slices.AppendSeq(slices.Collect(maps.Values(c.requests)), maps.Values(c.memory.DeletedRequests))
-	slices.SortFunc(requests, byCreation)
+	requests := slices.Clone(c.inOrder)
+	c.deleted = make(map[types.NamespacedName]*v1alpha1.CapacityRequest, len(c.memory.DeletedRequests))
+	for _, r := range slices.SortedFunc(maps.Values(c.memory.DeletedRequests), byCreation) {
+		requests, c.deleted[requestKey(r)] = insertByCreation(requests, r), r
+	}
 	return requests
+}
+
+// requestTagged returns the one of the last readRequests that has a "namespace/name", or nil.
+func (c *purchaseCache) requestTagged(tag string) *v1alpha1.CapacityRequest {
+	namespace, name, _ := strings.Cut(tag, "/")
+	key := types.NamespacedName{Namespace: namespace, Name: name}
+	return cmp.Or(c.requests[key], c.deleted[key])
 }
 
 // RecordPurchase records a purchase whose CapacityRequest is about to be created. Once the request exists, it is counted instead.
@@ -133,14 +165,10 @@ func (c *purchaseCache) RecordPurchase(p memory.Purchase) {
 func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.CapacityRequest) []memory.Purchase {
 	var recent []memory.Purchase
 	isRecent := func(p memory.Purchase) bool { return now.Sub(p.At) < snapshot.PurchaseWindow }
-	requested := map[string]bool{}
 	for _, r := range requests {
-		p := memory.Purchase{
-			Request: r.Namespace + "/" + r.Name,
-			At:      c.launchedAt(now, r),
-			Nodes:   int(r.Spec.TotalNodes()),
-			Queue:   r.Spec.Queue,
-			Gang:    requestingGangName(r),
+		p := memory.Purchase{At: c.launchedAt(now, r), Nodes: int(r.Spec.TotalNodes()), Queue: r.Spec.Queue}
+		if !isRecent(p) {
+			continue
 		}
 		if launchFailed(r) || isClosed(r) && c.awaitsNodes(r) {
 			p.Nodes = 0
@@ -150,15 +178,15 @@ func (c *purchaseCache) recentPurchases(now time.Time, requests []*v1alpha1.Capa
 			// A launch that a new leader repeats does not return the instances that have been lost since, although they were bought.
 			p.Nodes = max(p.Nodes, int(r.Status.ReadyNodes))
 		}
-		requested[p.Request] = true
-		if p.Nodes > 0 && isRecent(p) {
+		if p.Nodes > 0 {
+			p.Request, p.Gang = r.Namespace+"/"+r.Name, requestingGangName(r)
 			recent = append(recent, p)
 		}
 	}
 	c.memory.Purchases = slices.DeleteFunc(c.memory.Purchases,
 		func(p memory.Purchase) bool { return !isRecent(p) })
 	for _, p := range c.memory.Purchases {
-		if p.Nodes > 0 && !requested[p.Request] {
+		if p.Nodes > 0 && c.requestTagged(p.Request) == nil {
 			recent = append(recent, p)
 		}
 	}
@@ -259,8 +287,8 @@ func (c *purchaseCache) OpenRequests() []*v1alpha1.CapacityRequest {
 // lists them as terminating, and nothing may run on them.
 func (c *purchaseCache) findReleasingInstances() {
 	releasing := map[string]bool{}
-	for _, r := range c.requests {
-		if !isTrue(r, v1alpha1.ConditionFailed) || isTrue(r, v1alpha1.ConditionReleased) {
+	for _, r := range c.inOrder {
+		if isTrue(r, v1alpha1.ConditionReleased) || !isTrue(r, v1alpha1.ConditionFailed) {
 			continue
 		}
 		for _, n := range r.Status.Nodes {

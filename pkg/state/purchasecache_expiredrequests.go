@@ -31,7 +31,7 @@ func (c *purchaseCache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityReque
 	defer c.mu.Unlock()
 	latest := c.attempts()
 	var expired []*v1alpha1.CapacityRequest
-	for _, r := range c.requests {
+	for _, r := range c.inOrder {
 		if r.DeletionTimestamp == nil && r.Spec.Attempt < latest[r.Spec.Gang.UID] && isExpired(r, now) {
 			expired = append(expired, r)
 		}
@@ -43,6 +43,9 @@ func (c *purchaseCache) ExpiredRequests(now time.Time) []*v1alpha1.CapacityReque
 }
 
 func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
+	if now.Sub(r.CreationTimestamp.Time) <= requestRetention {
+		return false
+	}
 	retention := requestRetention
 	if isTrue(r, v1alpha1.ConditionFailed) ||
 		slices.ContainsFunc(r.Status.Nodes, func(st v1alpha1.NodeStatus) bool { return st.LaunchFailure != nil }) {
@@ -59,7 +62,7 @@ func isExpired(r *v1alpha1.CapacityRequest, now time.Time) bool {
 // attempts returns the number of purchases for each owner.
 func (c *purchaseCache) attempts() map[types.UID]int32 {
 	latest := map[types.UID]int32{}
-	for _, r := range c.requests {
+	for _, r := range c.inOrder {
 		latest[r.Spec.Gang.UID] = max(latest[r.Spec.Gang.UID], r.Spec.Attempt)
 	}
 	return latest
