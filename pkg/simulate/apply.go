@@ -32,6 +32,8 @@ type executor struct {
 	autoscaler *Autoscaler
 
 	skipped []string
+	// upToDate has the statuses of the last plan that their annotations already had. The scheduler reuses a status until it changes.
+	upToDate map[*plan.Status]bool
 }
 
 // Apply carries out a plan. It skips the steps whose objects have changed since the decision.
@@ -218,17 +220,27 @@ func (e *executor) recordPreemption(owners ...snapshot.ObjectRef) {
 
 // writeStatuses writes changed statuses into the annotations of the gangs' owners.
 func (e *executor) writeStatuses(statuses []*plan.Status) {
-	for _, v := range statuses {
+	before := e.upToDate
+	e.upToDate = make(map[*plan.Status]bool, len(before))
+	for _, status := range statuses {
+		v := *status
 		if v.Gang.Kind != "RayJob" && v.Gang.Kind != "RayCluster" {
 			continue // Only the annotations of Ray objects affect later decisions.
 		}
-		v = new(*v)
 		v.Health = "" // No decision reads it, so it is not worth a second write for each start.
-		if v.Provisional || !e.exists(v.Gang) || v.Text() == v.LastWritten {
+		if v.Provisional || !e.exists(v.Gang) {
+			continue
+		}
+		text := v.LastWritten
+		if !before[status] {
+			text = v.Text()
+		}
+		if text == v.LastWritten {
+			e.upToDate[status] = true
 			continue
 		}
 		owner, _ := e.object(v.Gang).DeepCopyObject().(store.Object)
-		owner.SetAnnotations(labels.Merge(owner.GetAnnotations(), labels.Set{v1alpha1.StatusAnnotation: v.Text()}))
+		owner.SetAnnotations(labels.Merge(owner.GetAnnotations(), labels.Set{v1alpha1.StatusAnnotation: text}))
 		e.cluster.Objects.Put(owner, e.cluster.Now) // No controller reacts to the annotation.
 	}
 }
