@@ -28,7 +28,7 @@ func (p *Purchase) AddWith(pods []*snapshot.Pod, place func(placement.Search) (b
 func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 	b := &buyer{
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
-		setbacks: map[role]*setback{}, shared: map[role][]string{},
+		setbacks: map[role]*setback{}, shared: map[role][]string{}, orders: map[lack][]*choice{},
 	}
 	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
@@ -75,13 +75,16 @@ type buyer struct {
 	bought    []boughtNode
 	// shared has the result of sharedTypes for each role that has needed a node.
 	shared map[role][]string
+	// orders caches inOrder, because each attempt of a placement asks for the same ones again.
+	orders map[lack][]*choice
 	// heaviest has the highest weight from which a role can get each kind of node. It is nil if no offer has a weight.
 	heaviest map[contest]int
 
 	// setbacks and stuck record what went wrong. They are not rolled back with the attempts of the placement, so that the status can say
 	// why no attempt succeeded.
-	setbacks map[role]*setback
-	stuck    *setback
+	setbacks  map[role]*setback
+	stuck     *setback
+	discarded setback
 	// overrides is true if the buyer gets nodes regardless of limits and back-offs. See hiddenSetback.
 	overrides bool
 }
@@ -115,6 +118,12 @@ const (
 type role struct {
 	group   string
 	request snapshot.Resources
+}
+
+// lack is the total request of a role's pods that have no node yet.
+type lack struct {
+	role    role
+	missing snapshot.Resources
 }
 
 func roleOf(p *snapshot.Pod) role { return role{p.Group, p.Request} }
@@ -183,7 +192,7 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[plac
 		option := func(c *choice, rest []*choice, mayCostMore bool) placement.Option {
 			noted, fillsUp := why, next != nil && next.tier != reservedTier && c != next
 			if fillsUp || c.tier != regularTier {
-				noted = &setback{} // Discard the reason. A failed attempt to fill up from another offer says nothing new.
+				noted = &b.discarded // A failed attempt to fill up from another offer says nothing new.
 			}
 			node := boughtNode{role: r, choice: c, rest: rest}
 			return placement.Option{MayCostMore: mayCostMore, Apply: func() (bool, error) { return b.buy(pods, node, s, noted) }}
@@ -247,7 +256,11 @@ func (b *buyer) inOrder(pod *snapshot.Pod) []*choice {
 		price snapshot.Dollars
 		nodes int
 	}
-	request, estimates := b.missing(roleOf(pod)), make([]estimate, 0, len(b.choices))
+	request := b.missing(roleOf(pod))
+	if known := b.orders[lack{roleOf(pod), request}]; known != nil {
+		return known
+	}
+	estimates := make([]estimate, 0, len(b.choices))
 	for k := range b.choices {
 		switch c := &b.choices[k]; {
 		case c.Template == nil:
@@ -264,6 +277,7 @@ func (b *buyer) inOrder(pod *snapshot.Pod) []*choice {
 	for k, e := range estimates {
 		choices[k] = e.choice
 	}
+	b.orders[lack{roleOf(pod), request}] = choices
 	return choices
 }
 

@@ -171,6 +171,9 @@ func (b *buyer) mixFor(pods []*snapshot.Pod, s *placement.Search) (nodes []*choi
 // sharedTypes returns the instance types that are the cheapest for some equal pods together with their followers. It returns nil if they
 // gain little by sharing nodes. The purchase still has only the nodes that its own pods need, and the followers find room on them.
 func (b *buyer) sharedTypes(pods []*snapshot.Pod) (types []string) {
+	if b.AnyCost { // Only Cost reads the result.
+		return nil
+	}
 	choices := b.contenders(pods, &placement.Search{})
 	if choices == nil || b.Followers == nil {
 		return nil

@@ -41,6 +41,9 @@ func (m *Market) spotPolicyFor(queues []string, offers []Offer) snapshot.SpotPol
 // offer and on-demand nodes. Every pool has such interruptions, and the price accounts for them. With the pause, each one would move a pod
 // to an on-demand node for the rest of its runtime.
 func (m *Market) withoutRoutinePauses(offers []Offer) []Offer {
+	if !slices.ContainsFunc(offers, func(o Offer) bool { return !o.Group.InterruptedAt.IsZero() }) {
+		return offers
+	}
 	offers = slices.Clone(offers)
 	for k, o := range offers {
 		isRival := func(other Offer) bool { return isOnDemand(other) && other.preference == o.preference }

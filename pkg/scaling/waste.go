@@ -52,7 +52,7 @@ func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBacko
 	}
 	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
 		if b.PodSetHash == podSet {
-			return &b
+			return new(b)
 		}
 	}
 	return nil
