@@ -1,10 +1,12 @@
 package fit
 
 import (
+	"reflect"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	resourcev1 "k8s.io/api/resource/v1"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -52,5 +54,31 @@ func TestTemplate(t *testing.T) {
 	}
 	if _, has := bare.Labels[corev1.LabelTopologyZone]; has {
 		t.Error("without zone: the node has a zone label")
+	}
+}
+
+func TestTemplatesFollowEveryChange(t *testing.T) {
+	other := reflect.ValueOf(NodeTemplate{
+		InstanceType: "g5.xlarge", Zone: "a", Labels: map[string]string{"team": "a"}, Taints: []corev1.Taint{{Key: "gpu"}},
+		Allocatable: snapshot.Resources{MilliCPU: 1}, MaxPods: 1, Others: resourceList("efa", "1"),
+		DeclaredFeatures: []string{"Feature"},
+	})
+	isReused := func(changed NodeTemplate, devices ...*resourcev1.ResourceSlice) bool {
+		templates := Templates{}
+		first, _ := templates.Get("gpu", NodeTemplate{}, nil)
+		second, _ := templates.Get("gpu", changed, devices)
+		return first == second
+	}
+	if !isReused(NodeTemplate{}) {
+		t.Error("an equal template got a new node")
+	}
+	if isReused(NodeTemplate{}, &resourcev1.ResourceSlice{}) {
+		t.Error("the node was reused for other devices")
+	}
+	for k := range other.NumField() {
+		var changed NodeTemplate
+		if reflect.ValueOf(&changed).Elem().Field(k).Set(other.Field(k)); isReused(changed) {
+			t.Errorf("the node was reused after a change of %s", other.Type().Field(k).Name)
+		}
 	}
 }
