@@ -79,7 +79,7 @@ func (s *Scheduler) forgiveSlips(loss snapshot.Loss, gangs []*gang.Info) {
 	}
 	lost := loss.Request()
 	for k, g := range gangs {
-		if !g.OutlastsSlips() || g.Queue != loss.Admission.Queue || !restores(g.Lacking()) {
+		if !g.Serves() || g.Queue != loss.Admission.Queue || !restores(g.Lacking()) {
 			continue
 		}
 		found := slip{refusal: cmp.Or(s.refusalOfQueue(g), s.loweredLimit(g, lost))}

@@ -89,7 +89,7 @@ func (s *Starts) isFirm(e Exceeded, g *gang.Info) bool {
 		return true
 	}
 	isInQueue := e.Source == InAnnotation || s.snapshot.Queue(e.Queue) == nil
-	mayBeSlip := isInQueue && g.OutlastsSlips() && len(s.decision.Loss(g).Pods) > 0
+	mayBeSlip := isInQueue && g.Serves() && len(s.decision.Loss(g).Pods) > 0
 	return e.IsExceededAlone() && !mayBeSlip
 }
 

@@ -166,7 +166,7 @@ func (x *Explainer) readmissionText(r *facts.Result) message.Text {
 // mistake in its Queue, but only for an hour if the Queue is gone.
 func (x *Explainer) addRefusalOfRunning(g *gang.Info, r *facts.Result, s *plan.Status) {
 	effect, obstacle := "cannot count on getting a lost pod back", &s.Obstacle.ToRecovery
-	if g.OutlastsSlips() && r.Reason != plan.QueueNotFound && r.Cause != facts.InvalidSpec {
+	if g.Serves() && r.Reason != plan.QueueNotFound && r.Cause != facts.InvalidSpec {
 		effect, obstacle = "cannot grow or be updated", &s.Obstacle.ToUpdate
 	}
 	*obstacle = r.Reason

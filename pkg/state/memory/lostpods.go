@@ -112,7 +112,7 @@ func (c *gangChange) isUnwanted(p *snapshot.Pod) bool {
 func missesPods(g *snapshot.Gang) bool {
 	return !g.HasRunningPods() || slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
 		wanted := grp.Min
-		if g.OutlastsSlips() && grp.Workers != nil {
+		if g.Serves() && grp.Workers != nil {
 			wanted = max(wanted, grp.Workers.Replicas*grp.Workers.Hosts)
 		}
 		return len(onlyIn(g, nil, func(p *snapshot.Pod) bool { return p.Group == grp.Name && isRunning(p) })) < wanted
