@@ -2,6 +2,7 @@ package scaling
 
 import (
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -14,9 +15,10 @@ func (m *Market) WouldTerminate(n *placement.Node) bool {
 	return n.Availability == placement.Free && !m.Limits.IsPaidAnyway(n) && !slices.ContainsFunc(m.Snapshot.CapacityRequests, awaitsIt)
 }
 
-// Undercuts reports whether the pods that some placements put on an empty node would cost less on new nodes, including the wait of all
-// placed pods for the boot. Equal pods that are waiting share the price of the empty node.
-func (p *Purchase) Undercuts(n *placement.Node, placed []snapshot.PlannedChange) bool {
+// Undercuts reports whether the pods that some placements put on an empty node would cost less on new nodes, including the time by which
+// the boot would delay all placed pods. headStart is the part of the boot that costs them no time. Equal pods that are waiting share the
+// price of the empty node.
+func (p *Purchase) Undercuts(n *placement.Node, placed []snapshot.PlannedChange, headStart time.Duration) bool {
 	var all, pods []*snapshot.Pod
 	for _, c := range placed {
 		if all = append(all, c.Pod); c.Node == n.Node {
@@ -32,7 +34,8 @@ func (p *Purchase) Undercuts(n *placement.Node, placed []snapshot.PlannedChange)
 			return false
 		}
 		hourly := float64(max(1, leastNodes(request, o))) * float64(o.Group.Price)
-		return hourly*(hours+(1+WaitWeight)*waiting*o.BootTime.Hours()) < float64(group.Price)*hours
+		delay := max(0, o.BootTime-headStart)
+		return hourly*(hours+(1+WaitWeight)*waiting*delay.Hours()) < float64(group.Price)*hours
 	}
 	if !slices.ContainsFunc(p.offers, costsLess) {
 		return false

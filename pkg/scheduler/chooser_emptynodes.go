@@ -48,11 +48,15 @@ func (ch *chooser) dearGroups(item *queue.Item, found *facts.Result) (groups []s
 	if !found.Holds || ch.starts == nil || len(ch.snapshot.NodeGroups) < 2 || len(found.Victims)+len(found.LaterVictims) > 0 {
 		return nil
 	}
+	headStart := ch.pricer.timeToBoot(found) // The gang waits that long in any case, and its own nodes may have been booting already.
+	if own := ch.purchases[g.ID]; own != nil {
+		headStart += ch.now.Sub(own.Since)
+	}
 	for _, n := range ch.nodes.RunningOnlyFor(found.Placed) {
 		if slices.Contains(groups, n.Group) || !ch.market.WouldTerminate(n) {
 			continue
 		}
-		if ch.trialPurchase(g).Undercuts(n, found.Placed) && !ch.keepsFailing(g) && !ch.rules.hasLostLastReplica(item) {
+		if ch.trialPurchase(g).Undercuts(n, found.Placed, headStart) && !ch.keepsFailing(g) && !ch.rules.hasLostLastReplica(item) {
 			groups = append(groups, n.Group)
 		}
 	}

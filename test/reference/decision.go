@@ -10,6 +10,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
@@ -350,26 +351,31 @@ func (d *decision) checkPurchases() {
 // placeWithoutDearNodes is like place, but keeps a gang off each empty node that would be terminated, and that costs more than the nodes of
 // its request. If the gang needs several empty nodes, they are compared with the request together.
 func (d *decision) placeWithoutDearNodes(q question, g *gang, request plan.CreateCapacityRequest) (placement, bool) {
-	var bought, kept int64
-	for _, part := range request.Purchases {
-		bought += int64(part.Count) * priceOf(d.world.Groups[part.Group])
-	}
-	isDear := func(n *node) bool {
-		isCheaper := func(part plan.RequestedNodes) bool { return priceOf(d.world.Groups[part.Group]) < priceOf(n.group) }
-		return n.isBilled() && !n.booting && d.isEmpty(n) && !d.mayStayAnyway(n) && slices.ContainsFunc(request.Purchases, isCheaper)
-	}
+	bought := d.nodesOfRequest(request)
 	found, ok := d.place(q)
-	for _, n := range only(d.nodes, isDear) {
-		if slices.ContainsFunc(found, func(a assignment) bool { return a.node == n && a.pod.role.gang == g }) {
-			kept += priceOf(n.group)
-		}
-	}
-	if !ok || kept <= bought || d.world.Config.Scheduling.UseEmptyNodesBeyondLimits {
+	if !ok || totalPrice(d.dearNodesIn(found, bought, g)) <= totalPrice(bought) {
 		return found, ok
 	}
 	allows := q.allows
-	q.allows = func(p *pod, n *node) bool { return allows(p, n) && (p.role.gang != g || !isDear(n)) }
+	q.allows = func(p *pod, n *node) bool { return allows(p, n) && (p.role.gang != g || !d.isDear(n, bought)) }
 	return d.place(q)
+}
+
+// isDear reports whether a node is empty, would be terminated, and costs more than one of some new nodes.
+func (d *decision) isDear(n *node, bought []*simulate.Group) bool {
+	wouldGo := n.isBilled() && !n.booting && d.isEmpty(n) && !d.mayStayAnyway(n) && !d.world.Config.Scheduling.UseEmptyNodesBeyondLimits
+	return wouldGo && slices.ContainsFunc(bought, func(g *simulate.Group) bool { return priceOf(g) < priceOf(n.group) })
+}
+
+// dearNodesIn returns the group of each dear node that a placement would keep running for some gangs.
+func (d *decision) dearNodesIn(p placement, bought []*simulate.Group, gangs ...*gang) (kept []*simulate.Group) {
+	for _, n := range d.nodes {
+		isUsed := slices.ContainsFunc(p, func(a assignment) bool { return a.node == n && slices.Contains(gangs, a.pod.role.gang) })
+		if isUsed && d.isDear(n, bought) {
+			kept = append(kept, n.group)
+		}
+	}
+	return kept
 }
 
 // isAsGoodAsNew reports whether a pod has no reason to prefer a new node to an existing one.

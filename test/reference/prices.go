@@ -25,12 +25,17 @@ func (d *decision) purchaseFor(g *gang) purchase {
 	p := purchase{gangs: only(d.gangs, func(other *gang) bool { return other == g || d.waitsLike(g, other) })}
 	for _, step := range d.plan.Steps {
 		if request, buys := step.(plan.CreateCapacityRequest); buys && slices.Contains(p.gangs, d.gang(request.Gang)) {
-			for _, part := range request.Purchases {
-				p.nodes = append(p.nodes, slices.Repeat([]*simulate.Group{d.world.Groups[part.Group]}, part.Count)...)
-			}
+			p.nodes = append(p.nodes, d.nodesOfRequest(request)...)
 		}
 	}
 	return p
+}
+
+func (d *decision) nodesOfRequest(request plan.CreateCapacityRequest) (nodes []*simulate.Group) {
+	for _, part := range request.Purchases {
+		nodes = append(nodes, slices.Repeat([]*simulate.Group{d.world.Groups[part.Group]}, part.Count)...)
+	}
+	return nodes
 }
 
 // waitsLike reports whether two gangs of one queue wait for a place for equal pods.
@@ -124,7 +129,8 @@ func (d *decision) otherPurchase(bought purchase, isBetter func([]*simulate.Grou
 		for _, n := range p.newNodes() {
 			nodes = append(nodes, n.group)
 		}
-		return isBetter(nodes) && d.areOnOffer(nodes, bought) && isUniform(slices.Concat(placesOf(q.staying), p), bought.gangs)
+		billed := slices.Concat(nodes, d.dearNodesIn(p, bought.nodes, bought.gangs...))
+		return isBetter(billed) && d.areOnOffer(nodes, bought) && isUniform(slices.Concat(placesOf(q.staying), p), bought.gangs)
 	}
 	unchanged := *d.cluster
 	unchanged.keepsAllNodes = true
