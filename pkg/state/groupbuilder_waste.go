@@ -107,7 +107,7 @@ func (b *groupBuilder) wasteOf(r *v1alpha1.CapacityRequest) (all []snapshot.Fail
 		isToBlame := true
 		switch {
 		case isPartlyFilled(r):
-			f.Partial, f.WasKept = partialLaunch(r, n.NodeGroup), !keptSince(r).IsZero()
+			f.Partial = partialLaunch(r, n.NodeGroup)
 			isToBlame = b.keptInstances(r, n.NodeGroup, "") < f.Partial.Launched
 		case c.Reason != v1alpha1.ReasonNodeDidNotFit:
 			f.TimedOut = true

@@ -13,22 +13,15 @@ type FailedPodSet struct {
 	// Otherwise, the pods did not fit them.
 	TimedOut bool
 	Partial  *LaunchFailure
-	WasKept  bool      // The instances of the partial launch were first offered to other work.
 	Said     Quotation // This is why the last purchase failed.
 }
 
 // LongestWastePause ensures that the attempts never end, because nothing else shows that the cause has gone.
 const LongestWastePause = 24 * time.Hour
 
-// Pause returns how long the node group is not tried for the pods after Last.
+// Pause returns how long the node group is not tried for the pods after Last. The first retry comes as soon as after a plain shortage.
 func (f FailedPodSet) Pause() time.Duration {
-	pause := 5 * time.Minute
-	switch {
-	case f.WasKept: // Such an attempt costs more.
-		pause = 6 * time.Minute
-	case f.Partial != nil: // The first retry comes as soon as after any other shortage.
-		pause = 3 * time.Minute
-	}
+	pause := 3 * time.Minute
 	for k := 1; k < f.Count; k++ {
 		pause = min(2*pause, LongestWastePause)
 	}
