@@ -146,6 +146,7 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
 // AddLater is like Add for a time when the back-offs have ended, and the queue no longer pays for leaving pods and empty nodes. The purchase
 // is only tried out, and the caller must roll back.
 func (p *Purchase) AddLater(pods []*snapshot.Pod) *Unavailable {
+	p.AnyCost = true
 	p.IgnoreBackoffs()
 	defer p.Limits.LookAhead()()
 	why, err := p.Add(pods)
