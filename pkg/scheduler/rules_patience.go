@@ -2,13 +2,13 @@ package scheduler
 
 import (
 	"slices"
-	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // unlessOverpriced turns a purchase into a wait for a sold-out node group that costs much less. The purchase has already won against the
@@ -22,7 +22,10 @@ func (ch *chooser) unlessOverpriced(found facts.Result) facts.Result {
 		return found
 	}
 	if delay := max(g.PreemptionDelay, ch.rules.preemptionDelay(g)); delay > 0 { // Its nodes must be usable before it would evict.
-		s.Until = slices.MinFunc([]time.Time{s.Until, g.WaitingSince().Add(delay - s.OnSale.BootTime - bootTolerance)}, time.Time.Compare)
+		s.Until = times.Earliest(s.Until, g.WaitingSince().Add(delay-s.OnSale.BootTime-bootTolerance))
+	}
+	if g.Place.IsHeld { // It must buy while its room in the limits is still held.
+		s.Until = times.Earliest(s.Until, ch.snapshot.Losses[g.ReplacedBy()].Kept().HeldUntil().Add(-bootTolerance))
 	}
 	if ch.hasPassed(s.Until) {
 		return found
