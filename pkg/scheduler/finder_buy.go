@@ -109,8 +109,12 @@ func (fi *finder) addToPurchase(item *queue.Item) facts.Result {
 func (fi *finder) awaitCloud(u *scaling.Unavailable) facts.Result {
 	fi.requeueAt(u.Until())
 	for k := range fi.market.Offers { // A node group may help in combination with others, although the result names another obstacle.
-		fi.requeueAt(fi.market.Offers[k].RetryAt)
-		fi.requeueAt(fi.market.Offers[k].Until)
+		o := &fi.market.Offers[k]
+		fi.requeueAt(o.RetryAt)
+		fi.requeueAt(o.Until)
+		for _, b := range scaling.PodSetBackoffs(o.Group, fi.now) {
+			fi.requeueAt(b.Until)
+		}
 	}
 	return facts.Result{Reason: reasonOfUnavailable(u), Unavailable: u, ETA: u.Until()}
 }
