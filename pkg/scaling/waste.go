@@ -58,10 +58,15 @@ func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBacko
 	return nil
 }
 
-// pauseOf is like failedBefore for the purchase's gang. A gang that runs pays for its other nodes while it waits, and a service is missed.
+// pauseOf is like failedBefore for the purchase's gang. Equal gangs share a pause, but one that is newer than the last failure gets an
+// attempt of its own. A gang that runs pays for its other nodes while it waits, and a service is missed.
 func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 	b := p.failedBefore(g, p.gang.PodSetHash)
-	if b != nil && !b.AwaitsCanary && (len(p.gang.Running) > 0 || p.gang.StaysUp) {
+	switch {
+	case b == nil || b.AwaitsCanary:
+	case p.gang.Created.After(b.Last):
+		return nil
+	case len(p.gang.Running) > 0 || p.gang.StaysUp:
 		if b.Until = times.Earliest(b.Until, b.Last.Add(longestShortPause)); !p.Snapshot.Now.Before(b.Until) {
 			return nil
 		}

@@ -49,31 +49,48 @@ func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
 	}
 }
 
+// failedSeries is a series of failures, with the number of nodes that its last request has asked of the node group.
+type failedSeries struct {
+	snapshot.FailedPodSet
+	nodes int32
+}
+
+// endsWith reports whether a request shows that what has failed works now. If the pods were not to blame, it may be another workload's.
+func (f failedSeries) endsWith(r *v1alpha1.CapacityRequest) bool {
+	if r.Labels[v1alpha1.PodSetLabel] == f.PodSetHash {
+		return f.Partial != nil || nodesIn(r, f.Group) > 0
+	}
+	return (f.Partial != nil || f.TimedOut) && nodesIn(r, f.Group) >= f.nodes && isTrue(r, v1alpha1.ConditionReady)
+}
+
+func nodesIn(r *v1alpha1.CapacityRequest, group string) (count int32) {
+	for _, n := range r.Spec.Nodes {
+		if n.NodeGroup == group {
+			count += n.Count
+		}
+	}
+	return count
+}
+
 // addFailedPodSets finds the pod sets that the instances of each group have not served, since they last did or the node class changed.
 func (b *groupBuilder) addFailedPodSets() {
-	all := map[string]map[string]snapshot.FailedPodSet{} // The keys are the pod set and the node group.
-	for _, r := range b.requests {                       // The oldest comes first.
-		podSet := r.Labels[v1alpha1.PodSetLabel]
+	all := map[string]failedSeries{} // The key has the pod set and the node group.
+	for _, r := range b.requests {   // The oldest comes first.
 		if hasServed(r) {
-			maps.DeleteFunc(all[podSet], func(group string, f snapshot.FailedPodSet) bool {
-				return f.Partial != nil || slices.ContainsFunc(r.Spec.Nodes, func(n v1alpha1.NodeRequest) bool { return n.NodeGroup == group })
-			})
+			maps.DeleteFunc(all, func(_ string, f failedSeries) bool { return f.endsWith(r) })
 		}
 		if !isWasted(r) || isCanary(r) || !b.purchases.exists(r) {
 			continue
 		}
-		if all[podSet] == nil {
-			all[podSet] = map[string]snapshot.FailedPodSet{}
-		}
 		for _, f := range b.wasteOf(r) {
-			all[podSet][f.Group] = continueSeries(all[podSet][f.Group], f, r)
+			key := f.PodSetHash + "/" + f.Group
+			all[key] = failedSeries{continueSeries(all[key].FailedPodSet, f, r), nodesIn(r, f.Group)}
 		}
 	}
-	for _, podSet := range slices.Sorted(maps.Keys(all)) {
-		for group, f := range all[podSet] {
-			if g := b.snapshot.NodeGroup(group); f.Count > 0 && b.snapshot.Now.Sub(f.Last) < wasteReset {
-				g.FailedPodSets = append(g.FailedPodSets, f)
-			}
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		if f := all[key]; f.Count > 0 && b.snapshot.Now.Sub(f.Last) < wasteReset {
+			g := b.snapshot.NodeGroup(f.Group)
+			g.FailedPodSets = append(g.FailedPodSets, f.FailedPodSet)
 		}
 	}
 }
