@@ -163,10 +163,26 @@ func (b *groupBuilder) addOutages() {
 	}
 	for _, groups := range alike {
 		outage := b.outageOf(groups)
+		if outage == nil {
+			continue
+		}
+		// If one group works, the image is not broken for all. The outage then concerns only the groups that have failed.
+		isWide := !b.mayWorkSince(groups, 0, outage.First)
 		for _, g := range groups {
-			g.Outage = outage
+			if _, hasFailed := outage.ByGroup[g.Name]; isWide || hasFailed {
+				g.Outage = outage
+			}
 		}
 	}
+}
+
+// mayWorkSince reports whether one of some groups has got a usable node or another node class since a request was created. Groups below
+// a price do not count, because a small type that works is no reason to risk many large nodes again.
+func (b *groupBuilder) mayWorkSince(groups []*snapshot.NodeGroup, minPrice snapshot.Dollars, created time.Time) bool {
+	return slices.ContainsFunc(groups, func(g *snapshot.NodeGroup) bool {
+		l := b.memory.Launches[g.Name]
+		return g.Price >= minPrice && (!created.After(l.LastUsable) || created.Before(l.ChangedAt))
+	})
 }
 
 // outageOf returns the current outage of some node groups, or nil. An outage is forgotten when its last failure is two hours old.
@@ -174,18 +190,17 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 	for _, r := range b.requests {
 		created := r.CreationTimestamp.Time
-		isOutOfDate := func(g *snapshot.NodeGroup) bool {
-			l := b.memory.Launches[g.Name]
-			return !created.After(l.LastUsable) || created.Before(l.ChangedAt)
-		}
-		if isSpare(r) || !isWasted(r) || slices.ContainsFunc(groups, isOutOfDate) {
+		if isSpare(r) || !isWasted(r) {
 			continue
 		}
 		for _, f := range b.wasteOf(r) {
 			g := b.snapshot.NodeGroup(f.Group)
 			wasInterrupted := g.IsSpot() && failureOf(r) == v1alpha1.ReasonNodeLost && !isCanary(r)
-			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) {
+			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) || b.mayWorkSince(groups, g.Price, created) {
 				continue
+			}
+			if f.Last.Sub(o.Last) > launchFailureReset {
+				o, failures = &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 			}
 			if failures++; !created.Before(o.Last) {
 				o.Count++
