@@ -28,9 +28,13 @@ func (ch *chooser) fitsNoNode(item *queue.Item) *facts.Result {
 	return nil
 }
 
-// exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size.
+// exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size. The pods that a training has lost
+// need the rest of its minimum too, whereas those of a service work by themselves.
 func (ch *chooser) exceedsCluster(item *queue.Item) bool {
 	gpus := item.Request.MilliGPU
+	if item.Unit == nil && !item.Gang.StaysUp {
+		gpus = max(gpus, item.Gang.Minimum.MilliGPU)
+	}
 	return gpus > ch.nodes.Total.MilliGPU && ch.maxGPUs() > 0 && gpus > ch.maxGPUs()
 }
 

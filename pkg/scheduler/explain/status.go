@@ -177,8 +177,11 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 	}
 	if r.MaxGPUs > 0 {
 		most := plan.Fact{Kind: plan.FactMostGPUs, Amount: r.MaxGPUs}.In(message.Plain(snapshot.FormatMilli(r.MaxGPUs)))
-		t.message = followedBy(message.Format("it needs %s, but all nodes that may exist have only %s together",
-			amountText(plan.FactGangRequest, "", snapshot.GPU, r.Item.Request.MilliGPU), most), t.message)
+		needs := amountText(plan.FactGangRequest, "", snapshot.GPU, r.Item.Request.MilliGPU)
+		if r.Item.Request.MilliGPU <= r.MaxGPUs {
+			needs = message.Format("%s in all", snapshot.GPU.Format(r.Item.Gang.Minimum.MilliGPU))
+		}
+		t.message = followedBy(message.Format("it needs %s, but all nodes that may exist have only %s together", needs, most), t.message)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
 		t.withOthers = x.Phrases.of(g.Queue).withOthers.sentences(t.message, x.othersText(r))
