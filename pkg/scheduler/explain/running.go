@@ -38,7 +38,7 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 		addMissingWorkers(o, s)
 	}
 	x.addRayWork(o, s)
-	s.Obstacle.ToGrowth = o.ObstacleToGrowth()
+	s.Obstacle.ToGrowth = o.ObstacleToGrowth(x.exceedsAlone)
 	if o.AwaitedVolumes != "" {
 		s.Message = s.Message.Then("Some pods are not bound yet: %s", o.AwaitedVolumes)
 	}

@@ -48,19 +48,26 @@ func RefusalIfNew(s *snapshot.Snapshot, queues *queue.Tree, g *gang.Info) *Resul
 }
 
 // ObstacleToGrowth returns why a running gang will not get the pods that it asks for until somebody acts, or "" if it will. A limit that
-// keeps a workload from growing only does its job.
-func (o *Outcome) ObstacleToGrowth() plan.Reason {
+// keeps a workload from growing only does its job. A group that has none of its pods is judged like a waiting gang, however: a shortage
+// counts, and so does a scaling limit of which exceedsAlone says that it never leaves room for one pod.
+func (o *Outcome) ObstacleToGrowth(exceedsAlone func(*Result) bool) plan.Reason {
+	isInTheWay := func(group string, r *Result) bool {
+		isOpportunistic := r.Item != nil && r.Item.Unit != nil && r.Item.Unit.Opportunistic
+		hasPods := o.Replicas[group] > 0 || slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Group == group && p.Node != "" })
+		getsNone := !hasPods && (r.Reason == plan.CapacityUnavailable || (r.isAtScalingLimit() && exceedsAlone(r)))
+		return !isOpportunistic && (getsNone || r.keepsFromGrowing())
+	}
 	for k := range o.Groups {
 		grp := &o.Groups[k]
 		if grp.Workers != nil && grp.Workers.Missing > 0 && o.Ray.CreationError != "" {
 			return plan.GangIncomplete
 		}
-		if r := o.Waits[grp.Name]; r != nil && r.keepsFromGrowing() {
+		if r := o.Waits[grp.Name]; r != nil && isInTheWay(grp.Name, r) {
 			return r.Reason
 		}
 	}
 	for _, c := range o.Capped {
-		if c.Result.keepsFromGrowing() {
+		if isInTheWay(c.WorkerGroup, c.Result) {
 			return c.Result.Reason
 		}
 	}
@@ -68,10 +75,13 @@ func (o *Outcome) ObstacleToGrowth() plan.Reason {
 }
 
 func (r *Result) keepsFromGrowing() bool {
-	isOpportunistic := r.Item != nil && r.Item.Unit != nil && r.Item.Unit.Opportunistic
-	if l := r.Limit; l != nil && l.Requested > l.Allowed { // Not even one such worker could ever run.
-		return !isOpportunistic
+	if l := r.Limit; l != nil { // It counts only if not even one such worker could ever run.
+		return l.Requested > l.Allowed
 	}
-	isLimited := r.Limit != nil || r.OverBudget != nil || r.Reason == plan.ScalingLimitReached || r.Reason == plan.BudgetExceeded
-	return r.Reason != "" && !r.Provisional && !isOpportunistic && !isLimited && (r.needsAction() || r.Unavailable.IsForbidden())
+	isLimited := r.OverBudget != nil || r.isAtScalingLimit()
+	return r.Reason != "" && !r.Provisional && !isLimited && (r.needsAction() || r.Unavailable.IsForbidden())
+}
+
+func (r *Result) isAtScalingLimit() bool {
+	return r.Reason == plan.ScalingLimitReached || r.Reason == plan.BudgetExceeded
 }
