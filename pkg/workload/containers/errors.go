@@ -18,6 +18,8 @@ const (
 	WorksAfter = 5 * time.Minute
 	// LongRun is the length of a run whose crash is an event of its own, and not a part of a loop.
 	LongRun = time.Hour
+	// maxOccasionalRestarts is how often a container that works between its crashes may restart before a short run counts as a loop.
+	maxOccasionalRestarts = 3
 	// restartSlack is how much longer than expected a container may take to crash again.
 	restartSlack = time.Minute
 )
@@ -96,11 +98,12 @@ func errorOf(s *corev1.ContainerStatus, mayComplete bool) (e Error) {
 		}
 	case state.Running != nil && s.RestartCount > 1 && last != nil:
 		length := lengthOf(last)
-		if length >= LongRun || s.Ready && length >= WorksAfter {
+		worksBetween := s.Ready && length >= WorksAfter
+		if length >= LongRun || (worksBetween && s.RestartCount <= maxOccasionalRestarts) {
 			return e
 		}
 		probation := Probation(length)
-		if s.Ready {
+		if s.Ready && !worksBetween {
 			probation = min(probation, WorksAfter)
 		}
 		e = crashLoop(last)
