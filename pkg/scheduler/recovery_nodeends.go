@@ -27,7 +27,7 @@ func (rc *recovery) evictForCheckpoints() {
 				rc.requeueAt(at)
 				continue
 			}
-			if victim := rc.preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }); victim != nil {
+			if victim := rc.preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }, true); victim != nil {
 				reason := explain.ToSaveWork(g, n)
 				rc.evictions = append(rc.evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
@@ -48,6 +48,7 @@ func (rc *recovery) evictInterrupted() {
 
 func (rc *recovery) evictInterruptedFrom(n *snapshot.Node) {
 	defer n.BlamePanic()
+	hasDeadline := !n.DrainAt.IsZero() && !rc.now.Before(n.DrainAt)
 	isUnheld := func(group string) bool { return slices.Contains(n.UnheldGPUs, group) }
 	hasToLeave := func(p *snapshot.Pod) bool {
 		isInterrupted := n.Interruption != "" && !slices.Contains(n.SparedPods, p.UID)
@@ -58,7 +59,7 @@ func (rc *recovery) evictInterruptedFrom(n *snapshot.Node) {
 		if g == nil || p.Terminating || rc.victims.IsEvicted(p) || !hasToLeave(p) {
 			continue
 		}
-		if victim := rc.preemption.EvictChosen(g, hasToLeave); victim != nil {
+		if victim := rc.preemption.EvictChosen(g, hasToLeave, hasDeadline); victim != nil {
 			rc.evictions = append(rc.evictions, facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,

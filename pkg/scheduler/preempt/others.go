@@ -37,15 +37,17 @@ func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 
 // EvictChosen evicts the running pods of a gang for which isChosen returns true, and the Ray workers that depend on them. It returns nil if
 // there are none, or if PodDisruptionBudgets forbid it. A RayJob that would fail without them is stopped as a whole, so that it is resumed.
-func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool) *Victim {
+// If the pods have a deadline, no budget prevents that, because it could not save them.
+func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool, haveDeadline bool) *Victim {
 	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !isChosen(p) || c.Victims.IsEvicted(p) })
-	if c.Victims.blocked(pods) {
-		return nil
-	}
+	isBlocked := c.Victims.blocked(pods)
 	mayStartShort := g.Ray.NeedsAllPodsToStart && g.AllowsGuesses()
 	isResumable := g.RunsRayJob() && !mayStartShort && g.Ray.Suspendable.UID != ""
-	if isResumable && len(pods) > 0 && g.FailsWithout(pods) {
+	if isResumable && len(pods) > 0 && g.FailsWithout(pods) && (haveDeadline || !isBlocked) {
 		return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)
+	}
+	if isBlocked {
+		return nil
 	}
 	if all := slices.DeleteFunc(withUnits(g, pods), c.Victims.IsEvicted); !c.Victims.blocked(all) {
 		pods = all
