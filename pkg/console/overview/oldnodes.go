@@ -126,6 +126,9 @@ func (f *finder) checkBlockedDrain(n *snapshot.Node) {
 			f.workloadsOf(d.Pods)),
 		Help: message.Plain("Delete these pods when their users have saved their work"),
 	}
+	if !d.Deadline.IsZero() {
+		p.Class, p.Help = ResolvesItself, message.Text{}
+	}
 	if g := f.Snapshot.Gang(d.Pods[0].Gang); g != nil {
 		p.Action = message.Private(g.Namespace,
 			message.Format("capmgr protects %s %s", workload(g.Ref()), explain.EndOfProtection(f.Snapshot, g, d)))
