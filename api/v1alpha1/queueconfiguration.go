@@ -95,7 +95,7 @@ type Scaling struct {
 
 	// NodeGroups are the node groups whose nodes the queue may buy and use, in order of preference. If an ancestor
 	// also lists node groups, the queue can use only the groups that are in both lists. Default: inherited, or all node
-	// groups in order of price per GPU.
+	// groups, by the weight of their NodePool and then by price.
 	NodeGroups []string `json:"nodeGroups,omitempty"`
 
 	// Deprecated: Use NodeGroups.
