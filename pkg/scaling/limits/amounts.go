@@ -44,6 +44,9 @@ func (a amount) share(part, whole int64, price snapshot.Dollars) amount {
 // larger returns the larger of two amounts in each respect.
 func larger(a, b amount) amount { return a.plus(b.beyond(a), 1) }
 
+// smaller returns the smaller of two amounts in each respect.
+func smaller(a, b amount) amount { return a.plus(a.beyond(b), -1) }
+
 // withNode adds the node itself to what some pods pay for it.
 func (a amount) withNode() amount {
 	a.nodes, a.nodesInGroup = 1, 1

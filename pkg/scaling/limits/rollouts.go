@@ -21,9 +21,9 @@ func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
 
 // predecessor describes the running gangs of which a rollout or a restart stops one for a new gang.
 type predecessor struct {
-	// perNode is the most that one of them pays for one node.
-	perNode amount
-	groups  []string
+	// perNode is the most that one of them pays for one node. total is what the gang that restarts pays for all of its nodes.
+	perNode, total amount
+	groups         []string
 	// nodes has the nodes on which they run.
 	nodes []*touchedNode
 	gangs map[snapshot.GangID]bool
@@ -57,7 +57,9 @@ func (s *Starts) predecessorOf(g *gang.Info) *predecessor {
 
 func (p *predecessor) add(g *gang.Info, t *touchedNode) {
 	on := t.before
-	if p.gangs[g.ID] = true; !slices.Contains(p.nodes, t) {
+	p.gangs[g.ID] = true
+	isNew := !slices.Contains(p.nodes, t)
+	if isNew {
 		p.nodes = append(p.nodes, t)
 	}
 	if !slices.Contains(p.groups, on.node.Group) {
@@ -66,6 +68,9 @@ func (p *predecessor) add(g *gang.Info, t *touchedNode) {
 	for _, o := range on.gangs {
 		if o.gang.ID == g.ID {
 			p.perNode = larger(p.perNode, o.pays)
+			if isNew {
+				p.total = p.total.plus(o.pays, 1)
+			}
 		}
 	}
 }
@@ -114,5 +119,20 @@ func (s *Starts) rolloutCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.Nod
 		}
 		most = larger(most, saved)
 	}
+	if g.RestartOf != nil { // One expensive old node must not pay for many new ones.
+		most = smaller(most, p.total.beyond(s.newNodesBeside(pod, g)))
+	}
 	return []credit{{most, p.groups}}
+}
+
+// newNodesBeside returns the amount for the new nodes on which the decision has placed other pods of a gang.
+func (s *Starts) newNodesBeside(pod *snapshot.Pod, g *gang.Info) (sum amount) {
+	seen := map[*snapshot.Node]bool{}
+	for _, c := range s.nodes.PlacedSince(0, g.ID) {
+		isNew := s.snapshot.Node(c.Node.Name) == nil
+		if in := s.snapshot.NodeGroup(c.Node.Group); in != nil && isNew && c.Pod != pod && !seen[c.Node] {
+			seen[c.Node], sum = true, sum.plus(amountOfNodes(in, 1), 1)
+		}
+	}
+	return sum
 }
