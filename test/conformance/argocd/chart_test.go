@@ -64,11 +64,11 @@ func (e *env) checkSpread(t *testing.T) {
 
 func (e *env) testExample(t *testing.T) {
 	e.Run(t, "kubectl apply -f examples/argocd/teams.yaml")
-	e.staysSynced(t, "teams", func() {
-		e.AwaitPods(t, "'kai.scheduler/queue in (research,serving),ray.io/node-type=worker'", 2, 0)
-		e.Await(t, "kubectl -n research get rayjob train -o jsonpath={.status.jobDeploymentStatus}", "Running")
-	})
-	e.Expect(t, "kubectl get nodeclaims -l capmgr.io/launched -o name | wc -l", "2")
+	e.awaitSynced(t, "teams")
+	e.AwaitPods(t, "'kai.scheduler/queue in (research,serving),ray.io/node-type=worker'", 2, 0)
+	e.Await(t, "kubectl -n research get rayjob train -o jsonpath={.status.jobDeploymentStatus}", "Running")
+	// While KubeRay writes the status of a new RayService, Argo CD's server-side diff can show a difference for a second, and sync in vain.
+	e.staysSynced(t, "teams", func() { e.Expect(t, "kubectl get nodeclaims -l capmgr.io/launched -o name | wc -l", "2") })
 	e.Expect(t, inChart+"get jobs -o jsonpath={..ttlSecondsAfterFinished}", "")
 	e.checkSpread(t)
 	if report := e.Await(t, "capmgr doctor", "ok +webhook"); strings.HasPrefix(report, "error") {
