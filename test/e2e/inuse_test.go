@@ -55,7 +55,7 @@ var ordinaryDay = []storyEvent{
 	{"clusters grow", (*usedCluster).growClusters},
 	{"workloads of both schedulers arrive", (*usedCluster).submitTogether},
 	{"services grow", (*usedCluster).growServices},
-	{"nodes are upgraded and a shortage ends", (*usedCluster).renewNodesOfKarpenter},
+	{"a shortage ends and nodes are upgraded", (*usedCluster).renewNodesOfKarpenter},
 	{"protected nodes are deleted", (*usedCluster).deleteProtectedNodes},
 	{"the webhook is down", (*usedCluster).submitDuringOutage},
 	{"capmgr is uninstalled", (*usedCluster).uninstallWhilePodsWait},
@@ -66,7 +66,7 @@ var dayWithBudget = []storyEvent{
 	{"a RayJob needs both kinds of nodes", (*usedCluster).submitWithinBudget},
 	{"an older cluster gets its first worker", func(c *usedCluster, t *testing.T) { c.resize(t, "rank", 1) }},
 	{"the webhook is down and the rules are enforced", (*usedCluster).submitDuringOutageWithRules},
-	{"purchased nodes are upgraded and a shortage ends", (*usedCluster).renewNodesOfCapmgr},
+	{"a shortage ends and purchased nodes are upgraded", (*usedCluster).renewNodesOfCapmgr},
 }
 
 // play plays events until one of them fails.

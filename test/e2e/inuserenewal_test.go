@@ -93,9 +93,9 @@ func (c *usedCluster) renewNodesOfCapmgr(t *testing.T) {
 	c.renewNodes(t, "capmgr", map[string]string{v1alpha1.QueueLabel: "serving"})
 }
 
-// renewNodes starts a service and a training without checkpoints during a shortage. Then the nodes get a new image, the shortage ends, and
+// renewNodes starts a service and a training without checkpoints during a shortage. Then the shortage ends, the nodes get a new image, and
 // an administrator deletes a node. Whoever buys the nodes, the service must end on current ones of the cheap type. checkNoHarm notices if
-// the training is stopped.
+// the training is stopped. The move for money comes first, because it would have to wait for a day after any other move.
 func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]string) {
 	service, training := storyService("translate"), storyJob("pretrain", 1)
 	service.Labels, training.Labels = labels, labels
@@ -110,8 +110,8 @@ func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]s
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, dearType, "first"})
 
 	replicas := c.history.followReplicas(service.Name)
-	c.setModelPool(t, "second", dearType)
-	c.waitForReplicas(t, service.Name, nodeKind{buyer, dearType, "second"})
+	c.setModelPool(t, "first", dearType+", "+cheapType)
+	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "first"})
 	c.setModelPool(t, "second", dearType+", "+cheapType)
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "second"})
 	c.kubectl(t, "delete", "node", c.history.workersOf(service.Name)[0].Spec.NodeName, "--timeout=10m")
