@@ -30,7 +30,7 @@ func TestLastingShortage(t *testing.T) {
 	}{
 		"elastic gang":               {8, 1, 30 * time.Minute, "train runs with 7", 6, 3.1},
 		"gang that needs both zones": {5, 5, 30 * time.Minute, "train runs with 6", 6, 2.7},
-		"gang that is too large":     {8, 8, 2 * time.Hour, "train waits", 30, 1},
+		"gang that is too large":     {8, 8, 2 * time.Hour, "train waits", 36, 1}, // Six attempts fit into two hours.
 	} {
 		crashes := []int{0, 6, 12, 18, 24}
 		if testing.Short() {
