@@ -109,7 +109,7 @@ var tenantRequests = []struct {
 		p.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "NVIDIA_VISIBLE_DEVICES", Value: "all"}}
 		return p
 	})},
-	{"reduce the part of a GPU for which a pod counts",
+	{"change the gpu-fraction of an existing pod",
 		func(ctx context.Context, c client.Client, namespace string) error {
 			before := halfGPUPod(namespace)
 			after := before.DeepCopy()
