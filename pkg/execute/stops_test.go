@@ -149,9 +149,9 @@ func TestStop(t *testing.T) {
 		s.Wait()
 		s.lead(t)
 	}
-	kubeRayDeletesAt := func(second time.Duration) func(*testing.T, *stopEnv) {
+	kubeRayDeletesAt := func(second int) func(*testing.T, *stopEnv) {
 		return func(_ *testing.T, s *stopEnv) {
-			time.Sleep((second - 10) * time.Second)
+			time.Sleep(time.Duration(second-10) * time.Second)
 			s.record("KubeRay deletes")
 			s.deleteWorker()
 		}
