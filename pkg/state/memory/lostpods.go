@@ -208,7 +208,11 @@ func (c *gangChange) leftoverGoneAt(p *snapshot.Pod) time.Time {
 	if n == nil || !slices.ContainsFunc(n.Pods, func(o *snapshot.Pod) bool { return o.UID == p.UID }) {
 		return c.current.Now
 	}
-	return c.current.Now.Add(min(p.TerminationGracePeriod(), snapshot.PlaceTimeout))
+	at := c.current.Now
+	if !n.NotReadySince.IsZero() {
+		at = times.Latest(at, n.NotReadySince.Add(c.current.Scheduling.UnreadyNodeTimeout))
+	}
+	return at.Add(min(p.TerminationGracePeriod(), snapshot.PlaceTimeout))
 }
 
 // memberOf returns a pod of a gang, or nil if there is no such pod or gang.
