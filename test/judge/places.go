@@ -29,6 +29,10 @@ type place struct {
 }
 
 func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
+	preempts := func(other *workload) bool { return other.status.Reason == "WaitingForPreemption" && j.mayPreempt(other, w) }
+	if isByCapmgr && len(w.stopped) > 0 && slices.ContainsFunc(j.workloads, preempts) {
+		w.preemptedAt = j.now.Now
+	}
 	switch {
 	case w.hasEnded():
 		w.place, w.workingSince = nil, time.Time{}
@@ -80,7 +84,8 @@ func (w *workload) awaitsMoreThanItHad() bool {
 func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 	isSound := func(p *pod) bool { return p.isOnSoundNode() && j.now.byUID[p.UID] != nil }
 	failedByItself := !isByCapmgr && count(w.stopped, isSound) == len(w.stopped) && !slices.ContainsFunc(w.pods, (*pod).runs)
-	if isByCapmgr && w.status.IsPreempted || failedByItself && j.since(w.workingSince) < time.Hour {
+	failedOfPreemption := failedByItself && !w.preemptedAt.IsZero() && j.since(w.preemptedAt) < time.Minute
+	if isByCapmgr && w.status.IsPreempted || failedOfPreemption || failedByItself && j.since(w.workingSince) < time.Hour {
 		return nil
 	}
 	var kept *place

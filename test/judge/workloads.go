@@ -22,6 +22,8 @@ type workload struct {
 
 	// workingSince is zero unless its minimum has been ready, and has kept its nodes since.
 	workingSince time.Time
+	// preemptedAt is when capmgr last stopped some of its pods for work that may preempt it.
+	preemptedAt time.Time
 	// place is nil unless it waits for pods that it has lost.
 	place *place
 	// disturbance says what capmgr has done to the RayCluster with the name attempt.
