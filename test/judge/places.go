@@ -29,7 +29,9 @@ type place struct {
 }
 
 func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
-	preempts := func(other *workload) bool { return other.status.Reason == "WaitingForPreemption" && j.mayPreempt(other, w) }
+	preempts := func(other *workload) bool {
+		return other.status.Reason == "WaitingForPreemption" && j.mayPreempt(other, w)
+	}
 	if isByCapmgr && len(w.stopped) > 0 && slices.ContainsFunc(j.workloads, preempts) {
 		w.preemptedAt = j.now.Now
 	}
