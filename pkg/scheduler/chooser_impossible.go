@@ -28,8 +28,8 @@ func (ch *chooser) fitsNoNode(item *queue.Item) *facts.Result {
 	return nil
 }
 
-// exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size. The pods that a training has lost
-// need the rest of its minimum too, whereas those of a service work by themselves.
+// exceedsCluster reports whether an item needs more GPUs than the cluster would have at its maximum size. A training cannot work without
+// its whole minimum, so that counts even if it has lost only one pod. For a service, only the missing pods count.
 func (ch *chooser) exceedsCluster(item *queue.Item) bool {
 	gpus := item.Request.MilliGPU
 	if item.Unit == nil && !item.Gang.StaysUp {
