@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation/field"
 )
 
-// IdlePolicy limits how long workloads may keep their GPUs. Each field is inherited separately. Workloads that serve
-// requests are exempt.
+// IdlePolicy limits how long workloads may keep their GPUs. Each field is inherited separately. RayServices,
+// Deployments, LeaderWorkerSets and workloads with the priority class inference are exempt.
 type IdlePolicy struct {
 	// Action is what happens to a workload whose GPUs are idle. Report only warns its owner. ReclaimWhenNeeded also
 	// takes the GPUs back if another workload can start on them. Reclaim always takes them back. Default: inherited, or
