@@ -88,6 +88,11 @@ func (l Loss) Only(selects func(LostPod) bool) Loss {
 	return l
 }
 
+// Has reports whether a pod is among the lost ones.
+func (l Loss) Has(uid string) bool {
+	return slices.ContainsFunc(l.Pods, func(p LostPod) bool { return p.UID == uid })
+}
+
 // Untaken returns the loss of the pods whose room has not gone to other work.
 func (l Loss) Untaken() Loss { return l.Only(func(p LostPod) bool { return !p.IsTaken }) }
 

@@ -1,6 +1,7 @@
 package limits
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -57,9 +58,7 @@ func (s *Starts) BuysOnCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.Node
 // withoutEmptyNodes returns the part of a loss whose credit may buy a node. A healthy node that the loss leaves empty has to be used again
 // or terminated first, or the queue would pay for both. The pods of a deleted owner are lost before they begin to terminate.
 func (s *Starts) withoutEmptyNodes(loss snapshot.Loss) snapshot.Loss {
-	isLost := func(p *snapshot.Pod) bool {
-		return slices.ContainsFunc(loss.Pods, func(lost snapshot.LostPod) bool { return lost.UID == p.UID })
-	}
+	isLost := func(p *snapshot.Pod) bool { return loss.Has(p.UID) }
 	return loss.Only(func(p snapshot.LostPod) bool {
 		n := s.snapshot.Node(p.Node)
 		if n == nil || p.WithNode || !n.Usable {
@@ -95,7 +94,15 @@ func (s *Starts) isFirm(e Exceeded, g *gang.Info) bool {
 
 // creditsOf returns the credits that a waiting pod has for a node of a group.
 func (s *Starts) creditsOf(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, in *snapshot.NodeGroup) []credit {
-	return slices.Concat(s.headCredit(g, pod, in), s.lossCredit(g, loss, pod, in), s.rolloutCredit(g, pod, in))
+	credits := s.headCredit(g, pod, in)
+	own := s.successorCredit(g, s.withStopped(g, loss), pod, in)
+	if len(own.groups) == 0 {
+		return credits
+	}
+	if here := loss.Only(func(p snapshot.LostPod) bool { return p.NodeGroup == in.Name }); len(here.Pods) > 0 {
+		credits = append(credits, credit{s.lostTogether(here, in.Name), own.groups})
+	}
+	return append(credits, own)
 }
 
 // evictionCredit returns what this decision has saved the queue of a pod that is moved, or that preempts work of that queue.
@@ -133,29 +140,72 @@ func (s *Starts) headCredit(g *gang.Info, pod *snapshot.Pod, in *snapshot.NodeGr
 	return credits
 }
 
-// lossCredit returns the credits of a pod that replaces a lost one. The first successor on a new node has to pay for all of it, so it gets
-// the credit of the others that will fit there.
-func (s *Starts) lossCredit(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, in *snapshot.NodeGroup) []credit {
-	if len(loss.Pods) == 0 {
-		return nil
+// successorCredit returns the credit that a pod has from some predecessors, which their successors use up in order. The first successor on
+// a new node has to pay for all of it, so it gets the credit of the others that will fit there. All successors together never get more than
+// the predecessors have paid.
+func (s *Starts) successorCredit(g *gang.Info, predecessors []snapshot.LostPod, pod *snapshot.Pod, in *snapshot.NodeGroup) (c credit) {
+	if predecessors = alike(predecessors, pod); len(predecessors) == 0 {
+		return credit{}
 	}
-	_, open := loss.Split(s.placedBeside(pod, s.decision.Relatives(g)...))
-	together := []*snapshot.Pod{pod}
-	for len(together) < len(open.Pods) && pod.Request.Times(int64(len(together)+1)).FitsIn(roomOnNewNode(in)) {
-		together = append(together, pod)
+	// Pods are counted by their size, because a new version may have the same GPUs in fewer or more pods.
+	d := pod.Request.Dominant()
+	size := func(r snapshot.Resources) int64 { return cmp.Or(d.Of(r), d.Of(pod.Request), 1) }
+	successors := s.decision.Relatives(g)
+	if g.RestartOf != nil { // It is a copy, which the decision does not list.
+		successors = []*gang.Info{g}
 	}
-	var own credit
-	replaced, _ := open.Split(together)
-	for _, p := range replaced.Pods {
-		own = credit{own.plus(s.paidBy(p), 1), append(own.groups, p.NodeGroup)}
+	placed := s.placedLike(pod, successors...)
+	var used int64
+	for _, other := range placed {
+		used += size(other.Pod.Request)
 	}
-	switch {
-	case len(replaced.Pods) == 0:
-		return nil
-	case slices.Contains(own.groups, in.Name):
-		return []credit{own, {s.lostTogether(replaced, in.Name), own.groups}}
+	var total amount
+	var lost int64
+	for _, p := range predecessors {
+		isOpen := lost+size(p.Request) > used
+		together := 1 + max(0, lost-used)/size(pod.Request)
+		if isOpen && (together == 1 || pod.Request.Times(together).FitsIn(roomOnNewNode(in))) {
+			c = credit{c.plus(s.paidBy(p), 1), append(c.groups, p.NodeGroup)}
+		}
+		total, lost = total.plus(s.paidBy(p), 1), lost+size(p.Request)
 	}
-	return []credit{own}
+	return credit{smaller(c.amount, total.beyond(s.addedBy(placed, g))), c.groups}
+}
+
+// alike returns the predecessors from the subgroup of a pod. If there are none, the subgroup may have been renamed.
+func alike(predecessors []snapshot.LostPod, pod *snapshot.Pod) []snapshot.LostPod {
+	all := snapshot.Loss{Pods: predecessors}
+	if same := all.Only(func(p snapshot.LostPod) bool { return p.Subgroup == pod.Group }); len(same.Pods) > 0 {
+		return same.Pods
+	}
+	return all.Only(func(p snapshot.LostPod) bool { return p.IsLike(pod) }).Pods
+}
+
+// placedLike returns where the decision has placed the other pods of a pod's subgroup in some gangs.
+func (s *Starts) placedLike(pod *snapshot.Pod, gangs ...*gang.Info) (placed []snapshot.PlannedChange) {
+	for _, g := range gangs {
+		placed = append(placed, s.nodes.PlacedSince(0, g.ID)...)
+	}
+	return slices.DeleteFunc(placed, func(c snapshot.PlannedChange) bool { return c.Pod == pod || c.Pod.Group != pod.Group })
+}
+
+// addedBy returns what some placements add to the usage of a gang's queue. A node that is being bought for the queue counts in full.
+func (s *Starts) addedBy(placed []snapshot.PlannedChange, g *gang.Info) (sum amount) {
+	s.used(g.Queue)
+	seen := map[*snapshot.Node]bool{}
+	for _, c := range placed {
+		t := s.touch(c.Node)
+		if t == nil || seen[c.Node] {
+			continue
+		}
+		seen[c.Node] = true
+		if _, buyers := s.buyerOf(c.Node); slices.Contains(buyers, g.Queue) {
+			sum = sum.plus(s.wholeOf(c.Node, s.tariff.Bill(c.Node)), 1)
+		} else {
+			sum = sum.plus(s.chargeOf(g.Queue, c.Node, t.staying).beyond(s.chargeOf(g.Queue, c.Node, t.before.staying)), 1)
+		}
+	}
+	return sum
 }
 
 // lostTogether returns what a whole queue stops paying for the nodes of a loss, and has not spent again. Two services that have shared a
@@ -193,18 +243,6 @@ func (s *Starts) unusedNodes() (nodes []*snapshot.Node) {
 		}
 	}
 	return nodes
-}
-
-// placedBeside returns the pods of some gangs that the decision has placed, except one.
-func (s *Starts) placedBeside(pod *snapshot.Pod, gangs ...*gang.Info) (pods []*snapshot.Pod) {
-	for _, g := range gangs {
-		for _, c := range s.nodes.PlacedSince(0, g.ID) {
-			if c.Pod != pod {
-				pods = append(pods, c.Pod)
-			}
-		}
-	}
-	return pods
 }
 
 func roomOnNewNode(g *snapshot.NodeGroup) snapshot.Resources {

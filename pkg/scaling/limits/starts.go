@@ -38,13 +38,17 @@ type Starts struct {
 
 	// granted has the pods that were within the quota when they got their nodes. They must not count twice if the decision moves them.
 	granted map[*snapshot.Pod]bool
-	// predecessors caches predecessorOf.
-	predecessors map[*gang.Info]*predecessor
+	// predecessors and stopped are the caches of predecessorsOf and withStopped.
+	predecessors map[*gang.Info][]*gang.Info
+	stopped      map[*gang.Info]snapshot.Loss
 }
 
 // NewStarts returns the Starts of a decision. onSale returns the node groups from which a queue could get a node for a pod now.
 func NewStarts(l *Account, decision Decision, onSale func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup) *Starts {
-	return &Starts{Account: l, decision: decision, onSale: onSale, granted: map[*snapshot.Pod]bool{}, predecessors: map[*gang.Info]*predecessor{}}
+	return &Starts{
+		Account: l, decision: decision, onSale: onSale, granted: map[*snapshot.Pod]bool{},
+		predecessors: map[*gang.Info][]*gang.Info{}, stopped: map[*gang.Info]snapshot.Loss{},
+	}
 }
 
 // Allows implements placement.StartPolicy.
@@ -133,12 +137,9 @@ func (s *Starts) increase(a placement.Arrival, queue string, isAlone bool) amoun
 // that were bought for the gang, or the work that was stopped for it.
 func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	g := a.Gang
-	isHere := func(at snapshot.Place) bool {
-		return at.Node.Name == a.Node.Name || (at.Node.Instance != "" && at.Node.Instance == a.Node.InstanceID)
-	}
 	isMovedHere := func(r *snapshot.Relocation) bool {
 		isNoLarger := gang.Sum(a.Together).MilliGPU <= gang.Sum(r.Pods).MilliGPU // A job that has failed since then starts anew.
-		return isMoved(g, r) && isNoLarger && slices.ContainsFunc(r.Destinations, isHere)
+		return isMoved(g, r) && isNoLarger && s.staysWithin(a, r.Destinations)
 	}
 	if slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
 		return true
@@ -147,12 +148,27 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 		return false
 	}
 	if k := slices.IndexFunc(s.snapshot.Promises, func(p snapshot.Promise) bool { return p.Gang == g.ID }); k >= 0 {
-		return slices.ContainsFunc(s.snapshot.Promises[k].Places, isHere)
+		return s.staysWithin(a, s.snapshot.Promises[k].Places)
 	}
 	// After a crash, the promise for a gang's start may be lost. The gang may then have any node that it could have been promised.
 	isStarting := isOfMinimum(a) && !g.WasComplete
 	isNeverAllowed := func(e Exceeded) bool { return e.IsExceededAlone() }
 	return isStarting && s.mayUse(g.Queue, a.Node.Group) && !slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
+}
+
+// staysWithin reports whether an arrival uses one of the places that were allowed, and its gang has added nothing on other nodes. Otherwise,
+// some pods could use up the room within a limit elsewhere, and the rest exceed it here.
+func (s *Starts) staysWithin(a placement.Arrival, places []snapshot.Place) bool {
+	isAllowed := func(n *snapshot.Node) bool {
+		return slices.ContainsFunc(places, func(at snapshot.Place) bool {
+			return at.Node.Name == n.Name || (at.Node.Instance != "" && at.Node.Instance == n.InstanceID)
+		})
+	}
+	if !isAllowed(a.Node.Node) {
+		return false
+	}
+	elsewhere := slices.DeleteFunc(s.placedLike(a.Pod, a.Gang), func(c snapshot.PlannedChange) bool { return isAllowed(c.Node) })
+	return s.addedBy(elsewhere, a.Gang) == amount{}
 }
 
 func (s *Starts) isFirstUnitOnNode(a placement.Arrival) bool {
