@@ -69,7 +69,7 @@ func (ch *chooser) take(item *queue.Item, within scope) facts.Result {
 		within = func(w way) bool { return !w.stopsWork() && all(w) }
 	}
 	closed, holder := ch.holds.closeNodes(item)
-	result := ch.unlessOverpriced(ch.cheapestWithEmptyNodes(item, within, refusal))
+	result := ch.unlessWaitIsBetter(ch.cheapestWithEmptyNodes(item, within, refusal))
 	ch.nodes.Unreserve(closed...)
 	if result.Holds {
 		result = ch.charge(item, result)

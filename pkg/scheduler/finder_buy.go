@@ -129,9 +129,6 @@ func (fi *finder) awaitPurchase(item *queue.Item) facts.Result {
 	if len(orders) == 0 { // The pods fit on the nodes that this decision buys for other gangs.
 		return facts.Result{Reason: plan.WaitingForNodes, Holds: true}
 	}
-	if retry := fi.retryOnRejected(item.Pods); !retry.IsZero() && retry.Before(ready) {
-		return facts.Result{Reason: plan.BackingOff, ETA: retry}
-	}
 	return facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: purchase, ETA: ready}
 }
 

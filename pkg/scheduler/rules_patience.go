@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -11,10 +12,17 @@ import (
 	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
-// unlessOverpriced turns a purchase into a wait for a sold-out node group that costs much less. The purchase has already won against the
-// other ways, so the wait stops nobody's work. The caller has to roll back if the result holds no capacity.
-func (ch *chooser) unlessOverpriced(found facts.Result) facts.Result {
-	if !found.Holds || found.Purchase == nil || !ch.rules.isPatient(found.Item) {
+// unlessWaitIsBetter turns a purchase into a wait, either for an existing node that can be tried again sooner, or for a sold-out node group
+// that costs much less. The purchase has already won against the other ways, so the wait stops nobody's work. The caller has to roll back
+// if the result holds no capacity.
+func (ch *chooser) unlessWaitIsBetter(found facts.Result) facts.Result {
+	if !found.Holds || found.Purchase == nil {
+		return found
+	}
+	if retry := ch.finder.retryOnRejected(found.Item.Pods); !retry.IsZero() && retry.Before(found.ETA) {
+		return facts.Result{Reason: plan.BackingOff, ETA: retry, Item: found.Item}
+	}
+	if !ch.rules.isPatient(found.Item) {
 		return found
 	}
 	g, s := found.Item.Gang, found.Purchase.Shortage(found.Item.Pods)
