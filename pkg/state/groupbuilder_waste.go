@@ -185,7 +185,8 @@ func (b *groupBuilder) mayWorkSince(groups []*snapshot.NodeGroup, minPrice snaps
 	})
 }
 
-// outageOf returns the current outage of some node groups, or nil. An outage is forgotten when its last failure is two hours old.
+// outageOf returns the current outage of some node groups, or nil. If no workload waits, nothing tests whether it is over,
+// so it lasts until its failures are forgotten.
 func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 	for _, r := range b.requests {
@@ -199,7 +200,7 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) || b.mayWorkSince(groups, g.Price, created) {
 				continue
 			}
-			if f.Last.Sub(o.Last) > launchFailureReset {
+			if f.Last.Sub(o.Last) > wasteReset {
 				o, failures = &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 			}
 			if failures++; !created.Before(o.Last) {
@@ -208,7 +209,7 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 			o.First, o.Last, o.Said, o.ByGroup[f.Group] = cmp.Or(o.First, created), f.Last, f.Said, f.Last
 		}
 	}
-	if failures < minOutageFailures || b.snapshot.Now.Sub(o.Last) > launchFailureReset {
+	if failures < minOutageFailures || b.snapshot.Now.Sub(o.Last) > wasteReset {
 		return nil
 	}
 	return o
