@@ -149,7 +149,7 @@ func (c *gangChange) keepsPlace(left []*snapshot.Pod) bool {
 		l.DisturbedAt = now
 		return true
 	}
-	wasDisturbed := l.DisturbedAt.After(startOf(g))
+	wasDisturbed := l.DisturbedAt.After(startOf(g)) || len(l.Kept().Pods) > 0
 	if isLoop { // The other pods of a training often crash until a lost one is back.
 		return wasDisturbed && !g.IsSinglePod() && len(l.Pods) > 0
 	}
