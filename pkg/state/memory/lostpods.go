@@ -1,6 +1,7 @@
 package memory
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -182,37 +183,29 @@ func isGoing(n *snapshot.Node) bool {
 	return n == nil || n.Cordoned || !n.NotReadySince.IsZero() || n.Interruption != "" || n.DriverError != "" || len(n.UnhealthyGPUs) > 0
 }
 
-// goneAt estimates when a pod will have terminated. On a node that hangs, that happens only when the node is removed.
+// goneAt estimates when a pod will have terminated. On a node that hangs, that happens only when the node is removed. The pod is looked up
+// on its node, because the pods of a RayJob's last attempt have already left their gang.
 func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
-	at := c.current.Now
-	if memberOf(c.after, p.UID) == nil {
-		return c.leftoverGoneAt(p)
+	at, n := c.current.Now, c.current.Node(p.Node)
+	if n == nil {
+		return at
 	}
-	p = memberOf(c.after, p.UID)
-	if n := c.current.Node(p.Node); n != nil && !n.NotReadySince.IsZero() {
-		at = at.Add(c.current.Scheduling.UnreadyNodeTimeout)
+	k := slices.IndexFunc(n.Pods, func(o *snapshot.Pod) bool { return o.UID == p.UID })
+	if k < 0 {
+		return at
 	}
-	return times.Latest(at, times.Earliest(p.TerminatesBy, at.Add(snapshot.PlaceTimeout)))
-}
-
-// noteDeparture replaces that estimate when the pod is gone.
-func (c *gangChange) noteDeparture(p *snapshot.LostPod) {
-	if former := memberOf(c.before, p.UID); former != nil && memberOf(c.after, p.UID) == nil {
-		p.GoneAt = c.leftoverGoneAt(former)
-	}
-}
-
-// leftoverGoneAt is for a pod that has left its gang. It is still on its node if it belongs to the last attempt of a RayJob.
-func (c *gangChange) leftoverGoneAt(p *snapshot.Pod) time.Time {
-	n := c.current.Node(p.Node)
-	if n == nil || !slices.ContainsFunc(n.Pods, func(o *snapshot.Pod) bool { return o.UID == p.UID }) {
-		return c.current.Now
-	}
-	at := c.current.Now
 	if !n.NotReadySince.IsZero() {
 		at = times.Latest(at, n.NotReadySince.Add(c.current.Scheduling.UnreadyNodeTimeout))
 	}
-	return at.Add(min(p.TerminationGracePeriod(), snapshot.PlaceTimeout))
+	end := cmp.Or(n.Pods[k].TerminatesBy, at.Add(p.TerminationGracePeriod()))
+	return times.Latest(at, times.Earliest(end, at.Add(snapshot.PlaceTimeout)))
+}
+
+// noteDeparture corrects that estimate when a pod leaves its gang.
+func (c *gangChange) noteDeparture(p *snapshot.LostPod) {
+	if former := memberOf(c.before, p.UID); former != nil && memberOf(c.after, p.UID) == nil {
+		p.GoneAt = c.goneAt(former)
+	}
 }
 
 // memberOf returns a pod of a gang, or nil if there is no such pod or gang.
