@@ -39,7 +39,9 @@ var mishaps = map[string]func(*scenario, *corev1.Pod) error{
 	"pod-is-deleted": func(s *scenario, p *corev1.Pod) error { return s.world.DeletePod(p.Namespace, p.Name) },
 	"pod-is-evicted": func(s *scenario, p *corev1.Pod) error {
 		p = p.DeepCopy()
-		p.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted"}
+		// Unlike a pod that the kubelet has rejected, an evicted pod keeps the status of its containers.
+		ended := corev1.ContainerStatus{Name: p.Spec.Containers[0].Name, State: corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 137}}}
+		p.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", ContainerStatuses: []corev1.ContainerStatus{ended}}
 		s.world.PutPod(p)
 		return s.world.DeletePod(p.Namespace, p.Name)
 	},
