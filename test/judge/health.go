@@ -72,7 +72,7 @@ func (j *Guarantees) noteFaults() {
 // isInTrouble reports whether a workload does not start, has not got its lost pods back, or is a service that lacks pods.
 func (j *Guarantees) isInTrouble(w *workload) bool {
 	waitsLong := func(p *pod) bool { return p.waits() && j.since(p.CreationTimestamp.Time) > returnTime }
-	return w.stalled > returnTime || j.since(w.stalledSince) > returnTime || w.place != nil ||
+	return w.hasStartError || w.stalled > returnTime || j.since(w.stalledSince) > returnTime || w.place != nil ||
 		hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
 }
 
