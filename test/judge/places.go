@@ -14,7 +14,9 @@ const returnTime = 15 * time.Minute
 
 // place is what a workload that has worked is owed after a loss.
 type place struct {
+	// goneAt is when the first lost pods had terminated, and isGone is true from then on. Later losses do not prolong the place.
 	goneAt time.Time
+	isGone bool
 	// had is the number of GPUs that it held.
 	had float64
 	// wasOnSpot is true if capmgr had chosen Spot nodes for it.
@@ -48,7 +50,7 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	if p == nil {
 		return
 	}
-	if slices.ContainsFunc(w.pods, func(p *pod) bool { return p.isLeaving }) && j.since(p.goneAt) < keptFor {
+	if p.isGone = p.isGone || !slices.ContainsFunc(w.pods, func(p *pod) bool { return p.isLeaving }); !p.isGone && j.since(p.goneAt) < keptFor {
 		p.goneAt = j.now.Now
 	}
 	isServed := slices.ContainsFunc(j.now.requests, func(r *request) bool { return r.workload == w.GetUID() })
