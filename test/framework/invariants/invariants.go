@@ -128,7 +128,9 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 	all, _ := fit.Allocatable(w.withDevices(n))
 	free := all
 	var pending []snapshot.Resources
+	isRunning := false
 	for _, p := range w.pods {
+		isRunning = isRunning || (p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p) && w.owns(r, p))
 		switch {
 		case terminated(p):
 		case (p.Spec.NodeName == n.Name || w.willBind(p, n)) && w.owns(r, p):
@@ -138,6 +140,9 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 		case p.Spec.NodeName == "" && w.owns(r, p):
 			pending = append(pending, w.requestsOf(p))
 		}
+	}
+	if isRunning && len(pending) == 0 { // Its workers have found other nodes while these were booting.
+		return false
 	}
 	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
 	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
