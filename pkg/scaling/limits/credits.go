@@ -147,20 +147,21 @@ func (s *Starts) successorCredit(g *gang.Info, predecessors []snapshot.LostPod, 
 	if predecessors = alike(predecessors, pod); len(predecessors) == 0 {
 		return credit{}
 	}
-	// Pods are counted by their size, because a new version may have the same GPUs in fewer or more pods.
-	d := pod.Request.Dominant()
-	size := func(r snapshot.Resources) int64 { return cmp.Or(d.Of(r), d.Of(pod.Request), 1) }
 	successors := s.decision.Relatives(g)
 	if g.RestartOf != nil { // It is a copy, which the decision does not list.
 		successors = []*gang.Info{g}
 	}
 	placed := s.placedLike(pod, successors...)
-	var used int64
+	// Pods are counted by their size, because a new version may have the same GPUs in fewer or more pods.
+	d := pod.Request.Dominant()
+	size := func(r snapshot.Resources) int64 { return cmp.Or(d.Of(r), d.Of(pod.Request), 1) }
+	var used, lost int64
 	for _, other := range placed {
-		used += size(other.Pod.Request)
+		if other.Pod.Group == pod.Group {
+			used += size(other.Pod.Request)
+		}
 	}
 	var total amount
-	var lost int64
 	for _, p := range predecessors {
 		isOpen := lost+size(p.Request) > used
 		together := 1 + max(0, lost-used)/size(pod.Request)
@@ -172,21 +173,27 @@ func (s *Starts) successorCredit(g *gang.Info, predecessors []snapshot.LostPod, 
 	return credit{smaller(c.amount, total.beyond(s.addedBy(placed, g))), c.groups}
 }
 
-// alike returns the predecessors from the subgroup of a pod. If there are none, the subgroup may have been renamed.
+// alike returns the predecessors that a pod could succeed. Those of its own subgroup come first.
 func alike(predecessors []snapshot.LostPod, pod *snapshot.Pod) []snapshot.LostPod {
-	all := snapshot.Loss{Pods: predecessors}
-	if same := all.Only(func(p snapshot.LostPod) bool { return p.Subgroup == pod.Group }); len(same.Pods) > 0 {
-		return same.Pods
+	var own, others []snapshot.LostPod
+	for _, p := range predecessors {
+		if p.Subgroup == pod.Group {
+			own = append(own, p)
+		} else if p.IsLike(pod) {
+			others = append(others, p)
+		}
 	}
-	return all.Only(func(p snapshot.LostPod) bool { return p.IsLike(pod) }).Pods
+	return append(own, others...)
 }
 
-// placedLike returns where the decision has placed the other pods of a pod's subgroup in some gangs.
+// placedLike returns where the decision has placed the other pods of some gangs that, like a given pod, have GPUs or have none.
 func (s *Starts) placedLike(pod *snapshot.Pod, gangs ...*gang.Info) (placed []snapshot.PlannedChange) {
 	for _, g := range gangs {
 		placed = append(placed, s.nodes.PlacedSince(0, g.ID)...)
 	}
-	return slices.DeleteFunc(placed, func(c snapshot.PlannedChange) bool { return c.Pod == pod || c.Pod.Group != pod.Group })
+	return slices.DeleteFunc(placed, func(c snapshot.PlannedChange) bool {
+		return c.Pod == pod || (c.Pod.Request.MilliGPU > 0) != (pod.Request.MilliGPU > 0)
+	})
 }
 
 // addedBy returns what some placements add to the usage of a gang's queue. A node that is being bought for the queue counts in full.
