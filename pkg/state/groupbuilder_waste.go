@@ -185,8 +185,7 @@ func (b *groupBuilder) mayWorkSince(groups []*snapshot.NodeGroup, minPrice snaps
 	})
 }
 
-// outageOf returns the current outage of some node groups, or nil. If no workload waits, nothing tests whether it is over,
-// so it lasts until its failures are forgotten.
+// outageOf returns the current outage of some node groups, or nil.
 func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 	for _, r := range b.requests {
@@ -200,7 +199,7 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) || b.mayWorkSince(groups, g.Price, created) {
 				continue
 			}
-			if f.Last.Sub(o.Last) > wasteReset {
+			if b.isForgotten(o, groups, f.Last) {
 				o, failures = &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
 			}
 			if failures++; !created.Before(o.Last) {
@@ -209,10 +208,19 @@ func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
 			o.First, o.Last, o.Said, o.ByGroup[f.Group] = cmp.Or(o.First, created), f.Last, f.Said, f.Last
 		}
 	}
-	if failures < minOutageFailures || b.snapshot.Now.Sub(o.Last) > wasteReset {
+	if failures < minOutageFailures || b.isForgotten(o, groups, b.snapshot.Now) {
 		return nil
 	}
 	return o
+}
+
+// isForgotten reports whether the last failure of an outage is too old to matter. Nodes are tested only while work waits for them, so a time
+// without failures means little unless some node has worked.
+func (b *groupBuilder) isForgotten(o *snapshot.Outage, groups []*snapshot.NodeGroup, at time.Time) bool {
+	if b.mayWorkSince(groups, 0, o.First) {
+		return at.Sub(o.Last) > launchFailureReset
+	}
+	return at.Sub(o.Last) > wasteReset
 }
 
 // isSpare reports whether no workload needs the nodes of a request, not even to move there.
