@@ -24,7 +24,7 @@ const (
 	// more details.
 	ConditionScheduled = "capmgr.io/Scheduled"
 	// ConditionFieldConflict, on a RayCluster, is True while another client writes the same fields as capmgr. During
-	// that time, capmgr leaves these fields alone.
+	// that time, capmgr does not write these fields.
 	ConditionFieldConflict = "capmgr.io/FieldConflict"
 )
 
