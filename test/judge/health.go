@@ -72,7 +72,7 @@ func (j *Guarantees) noteFaults() {
 // isInTrouble reports whether a workload does not start, has not got its lost pods back, or is a service that lacks pods.
 func (j *Guarantees) isInTrouble(w *workload) bool {
 	waitsLong := func(p *pod) bool { return p.waits() && j.since(p.CreationTimestamp.Time) > returnTime }
-	return w.hasStartError || w.stalled > returnTime || j.since(w.stalledSince) > returnTime || w.place != nil ||
+	return w.stalled > returnTime || j.since(w.stalledSince) > returnTime || w.place != nil ||
 		hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
 }
 
@@ -100,9 +100,16 @@ func (j *Guarantees) CheckHeadline(h Headline) {
 	if d := j.since(j.health.starvedSince); d > lasting && h.isHealthy() {
 		j.health.concealed = fmt.Sprintf("the headline was %q, although work waited, and no instance had joined for %s", h.Text, formatDuration(d))
 	}
-	if !h.isHealthy() && wasAlarming && !j.now.namesExpensiveNode(h) && j.now.Now.After(j.health.faultAt.Add(afterglow)) {
+	hasCause := j.namesUnreadyWorkload(h) || j.now.namesExpensiveNode(h) || !j.now.Now.After(j.health.faultAt.Add(afterglow))
+	if !h.isHealthy() && wasAlarming && !hasCause {
 		j.violated(HonestHealth, "an alarm has no cause", "nothing is wrong, but the headline is %q", h.Text)
 	}
+}
+
+// namesUnreadyWorkload reports whether a headline is about a workload that has had nodes without working. capmgr sees its errors and events,
+// and may know within minutes that it will not start.
+func (j *Guarantees) namesUnreadyWorkload(h Headline) bool {
+	return slices.ContainsFunc(j.workloads, func(w *workload) bool { return w.stalled > 0 && strings.Contains(h.Text, w.GetName()+" ") })
 }
 
 // namesExpensiveNode reports whether a headline is about a node whose pods could have their GPUs for clearly less.

@@ -159,7 +159,6 @@ func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 
 // checkProgress objects if GPUs are billed for long for a workload that does not start.
 func (j *Guarantees) checkProgress(w *workload) {
-	w.hasStartError = slices.ContainsFunc(w.pods, (*pod).hasStartError) || w.hasStartError && w.workingSince.IsZero()
 	if !w.workingSince.IsZero() {
 		w.stalled = 0
 	} else if !w.stalledSince.IsZero() {

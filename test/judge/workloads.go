@@ -35,8 +35,6 @@ type workload struct {
 	// stalledSince is since when one of its pods has had a node without being ready, and stalled adds up such time until all are ready.
 	stalledSince time.Time
 	stalled      time.Duration
-	// hasStartError is true from the first error of one of its containers until it works.
-	hasStartError bool
 	// ignoredSince is since when it has waited in an empty cluster or for a missing queue.
 	ignoredSince time.Time
 }
@@ -116,14 +114,6 @@ func (p *pod) isReady() bool {
 }
 
 func (p *pod) isStalled() bool { return p.runs() && !p.isReady() }
-
-// hasStartError reports whether a container waits for a reason such as a missing image or Secret.
-func (p *pod) hasStartError() bool {
-	return slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
-		w := c.State.Waiting
-		return w != nil && w.Reason != "ContainerCreating" && w.Reason != "PodInitializing"
-	})
-}
 
 func (p *pod) isOnSpotUnasked() bool {
 	return p.machine != nil && p.machine.group.IsSpot && p.Spec.NodeSelector["karpenter.sh/capacity-type"] != v1alpha1.CapacityTypeSpot
