@@ -137,10 +137,7 @@ func (s *Starts) increase(a placement.Arrival, queue string, isAlone bool) amoun
 // that were bought for the gang, or the work that was stopped for it.
 func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	g := a.Gang
-	isMovedHere := func(r *snapshot.Relocation) bool {
-		isNoLarger := gang.Sum(a.Together).MilliGPU <= gang.Sum(r.Pods).MilliGPU // A job that has failed since then starts anew.
-		return isMoved(g, r) && isNoLarger && s.staysWithin(a, r.Destinations)
-	}
+	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && s.staysWithin(a, r.Destinations) }
 	if slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
 		return true
 	}

@@ -57,6 +57,9 @@ func (c *gangChange) record() {
 	if len(left) == 0 {
 		return
 	}
+	if c.endsAttempt() { // The next attempt starts anew, and has no use for the places that were kept for single workers.
+		c.ForgetRelocations(c.before.ID)
+	}
 	if c.isPreempted() {
 		c.giveAway()
 		return
@@ -168,10 +171,15 @@ func isBarePod(g *snapshot.Gang) bool { return g.IsSinglePod() && g.Controller =
 
 // hasFailed reports whether some pods leave because the program has failed. An operator may then delete the healthy ones too.
 func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {
-	g := c.after
-	isRetried := g != nil && g.Kind == "RayJob" && !g.AwaitsRestart() && (g.Finishing || g.Ray.Cluster.UID != c.before.Ray.Cluster.UID)
 	followsFailure := !c.before.IsSinglePod() && c.current.Now.Sub(l.FailedAt) < snapshot.PodCreationTimeout
-	return isRetried || followsFailure || slices.ContainsFunc(left, func(p *snapshot.Pod) bool { return p.Failing || c.endings[p.UID] == Failed })
+	return c.endsAttempt() || followsFailure ||
+		slices.ContainsFunc(left, func(p *snapshot.Pod) bool { return p.Failing || c.endings[p.UID] == Failed })
+}
+
+// endsAttempt reports whether KubeRay, and not capmgr, has given up the cluster of a RayJob.
+func (c *gangChange) endsAttempt() bool {
+	g := c.after
+	return g != nil && g.Kind == "RayJob" && !g.AwaitsRestart() && (g.Finishing || g.Ray.Cluster.UID != c.before.Ray.Cluster.UID)
 }
 
 func (c *gangChange) losesNode(p *snapshot.Pod) bool {
