@@ -125,7 +125,8 @@ func nextCanary(o *snapshot.Outage) time.Time {
 func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	offers := slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool {
 		isAwaited := func(other Offer) bool { return other.Group.Outage == o.Group.Outage && p.suits(pod, &other) }
-		return o.Group.Outage == nil || o.Unavailable != Available || !slices.ContainsFunc(p.offers, isAwaited)
+		isOnSale := o.Unavailable == Available || o.Unavailable == BackingOff // A short shortage does not make the other groups cheap.
+		return o.Group.Outage == nil || !isOnSale || !slices.ContainsFunc(p.offers, isAwaited)
 	})
 	if len(offers) == 0 || slices.ContainsFunc(p.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary }) {
 		return nil
@@ -138,7 +139,7 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	slices.SortStableFunc(offers, func(a, b Offer) int { return failedAt(a).Compare(failedAt(b)) })
 	for _, o := range offers {
 		isCheap := !isMuchMore(o.Group.Price, least)
-		if !isCheap && !p.suits(pod, &o) {
+		if o.Unavailable != Available || (!isCheap && !p.suits(pod, &o)) {
 			continue
 		}
 		hasTurn := isCheap || now.Sub(failedAt(o)) >= snapshot.LongestWastePause
