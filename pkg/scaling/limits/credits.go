@@ -199,7 +199,10 @@ func (s *Starts) placedLike(pod *snapshot.Pod, gangs ...*gang.Info) (placed []sn
 // addedBy returns what some placements add to the usage of a gang's queue. A node that is being bought for the queue counts in full.
 func (s *Starts) addedBy(placed []snapshot.PlannedChange, g *gang.Info) (sum amount) {
 	s.used(g.Queue)
-	seen := map[*snapshot.Node]bool{}
+	isPlaced, seen := map[*snapshot.Pod]bool{}, map[*snapshot.Node]bool{}
+	for _, c := range placed {
+		isPlaced[c.Pod] = true
+	}
 	for _, c := range placed {
 		t := s.touch(c.Node)
 		if t == nil || seen[c.Node] {
@@ -208,9 +211,10 @@ func (s *Starts) addedBy(placed []snapshot.PlannedChange, g *gang.Info) (sum amo
 		seen[c.Node] = true
 		if _, buyers := s.buyerOf(c.Node); slices.Contains(buyers, g.Queue) {
 			sum = sum.plus(s.wholeOf(c.Node, s.tariff.Bill(c.Node)), 1)
-		} else {
-			sum = sum.plus(s.chargeOf(g.Queue, c.Node, t.staying).beyond(s.chargeOf(g.Queue, c.Node, t.before.staying)), 1)
+			continue
 		}
+		others := s.divide(c.Node, slices.DeleteFunc(slices.Clone(t.pods), func(p *snapshot.Pod) bool { return isPlaced[p] }))
+		sum = sum.plus(s.chargeOf(g.Queue, c.Node, t.staying).beyond(s.chargeOf(g.Queue, c.Node, others)), 1)
 	}
 	return sum
 }
