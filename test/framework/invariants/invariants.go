@@ -289,7 +289,7 @@ func (w *objects) checkQueueUsage(p *plan.Plan) error {
 	}
 	var errs []error
 	for _, r := range p.Queues {
-		if r.Allocated != used[r.Name] && r.Allocated != withOrphans[r.Name] {
+		if !used[r.Name].FitsIn(r.Allocated) || !r.Allocated.FitsIn(withOrphans[r.Name]) {
 			errs = append(errs, fmt.Errorf("usage of queue %s is %s in the plan, and %s by its pods",
 				r.Name, r.Allocated, used[r.Name]))
 		}
