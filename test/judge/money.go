@@ -132,7 +132,8 @@ func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 		w.mostPods = 0
 	}
 	w.mostPods = max(w.mostPods, count(w.pods, holdsGPUs))
-	if !isByCapmgr {
+	if !isByCapmgr { // The replicas that take the place of these are new ones, which have not been moved yet.
+		w.moves = w.moves[min(len(w.moves), count(w.stopped, holdsGPUs)):]
 		return
 	}
 	hasToGo := func(p *pod) bool {
