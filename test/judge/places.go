@@ -9,14 +9,17 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// returnTime is enough for a lost pod to get a new node.
-const returnTime = 15 * time.Minute
+const (
+	// returnTime is enough for a lost pod to get a new node.
+	returnTime = 15 * time.Minute
+	// leavingTime is how long a deleted pod stays on a node that hangs, unless so many hang that capmgr keeps them.
+	leavingTime = 25 * time.Minute
+)
 
 // place is what a workload that has worked is owed after a loss.
 type place struct {
-	// goneAt is when the first lost pods had terminated, and isGone is true from then on. Later losses do not prolong the place.
-	goneAt time.Time
-	isGone bool
+	// goneAt is when the first lost pods had terminated, but no later than leavesUntil. Later losses do not prolong the place.
+	goneAt, leavesUntil time.Time
 	// had is the number of GPUs that it held.
 	had float64
 	// wasOnSpot is true if capmgr had chosen Spot nodes for it.
@@ -50,7 +53,9 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	if p == nil {
 		return
 	}
-	if p.isGone = p.isGone || !slices.ContainsFunc(w.pods, func(p *pod) bool { return p.isLeaving }); !p.isGone && j.since(p.goneAt) < keptFor {
+	if !slices.ContainsFunc(w.pods, func(p *pod) bool { return p.isLeaving }) {
+		p.leavesUntil = time.Time{}
+	} else if !j.now.Now.After(p.leavesUntil) {
 		p.goneAt = j.now.Now
 	}
 	isServed := slices.ContainsFunc(j.now.requests, func(r *request) bool { return r.workload == w.GetUID() })
@@ -97,7 +102,7 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
 			kept = &place{goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
-			kept.wasOnSpot = p.isOnSpotUnasked()
+			kept.wasOnSpot, kept.leavesUntil = p.isOnSpotUnasked(), j.now.Now.Add(leavingTime)
 		}
 	}
 	return kept
