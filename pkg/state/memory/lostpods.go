@@ -57,12 +57,12 @@ func (c *gangChange) record() {
 	if len(left) == 0 {
 		return
 	}
-	if c.endsAttempt() { // The next attempt starts anew, and has no use for the places that were kept for single workers.
-		c.ForgetRelocations(c.before.ID)
-	}
 	if c.isPreempted() {
 		c.giveAway()
 		return
+	}
+	if c.endsAttempt() { // The next attempt starts anew, and has no use for the places that were kept for single workers.
+		c.ForgetRelocations(c.before.ID)
 	}
 	keepsPlace, lost := c.keepsPlace(left), make([]snapshot.LostPod, len(left))
 	for k, p := range left {
@@ -179,7 +179,8 @@ func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {
 // endsAttempt reports whether KubeRay, and not capmgr, has given up the cluster of a RayJob.
 func (c *gangChange) endsAttempt() bool {
 	g := c.after
-	return g != nil && g.Kind == "RayJob" && !g.AwaitsRestart() && (g.Finishing || g.Ray.Cluster.UID != c.before.Ray.Cluster.UID)
+	return g != nil && g.Kind == "RayJob" && g.Ray.SuspendedFor != snapshot.SuspendedByPreemption &&
+		(g.Finishing || g.Ray.Cluster.UID != c.before.Ray.Cluster.UID)
 }
 
 func (c *gangChange) losesNode(p *snapshot.Pod) bool {
