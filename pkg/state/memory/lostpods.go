@@ -78,13 +78,14 @@ func (c *gangChange) record() {
 }
 
 // endsWorkload reports whether the workload wants no more pods. Only a Ray workload keeps its gang while it has none, so the absence of
-// any other gang proves nothing.
+// any other gang proves nothing, unless no controller could bring its pods back.
 func (c *gangChange) endsWorkload() bool {
 	switch g := c.before; {
 	case isBarePod(g):
 		return true
 	case c.after == nil:
-		return g.Kind == "RayCluster" || g.Kind == "RayJob"
+		hasController := func(p *snapshot.Pod) bool { return p.Object != nil && metav1.GetControllerOfNoCopy(p.Object) != nil }
+		return g.Kind == "RayCluster" || g.Kind == "RayJob" || (len(g.Members) > 0 && !slices.ContainsFunc(g.Members, hasController))
 	}
 	return hasStopped(c.after)
 }
