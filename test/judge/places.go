@@ -35,7 +35,8 @@ type place struct {
 
 func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	preempts := func(other *workload) bool {
-		return other.status.Reason == "WaitingForPreemption" && j.mayPreempt(other, w)
+		keepsMinimum := w.missing() <= 0 // Elastic workers also give way to work of their own priority.
+		return other.status.Reason == "WaitingForPreemption" && (keepsMinimum || j.mayPreempt(other, w))
 	}
 	if isByCapmgr && len(w.stopped) > 0 && slices.ContainsFunc(j.workloads, preempts) {
 		w.preemptedAt = j.now.Now
