@@ -107,9 +107,11 @@ func (hs *holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 	if !hs.tryAfter(first, ending).Holds {
 		return hold{}, false
 	}
-	earlier := slices.DeleteFunc(ending, func(g *gang.Info) bool { return !hs.startOf(g).Before(hs.holdsFrom(first.Gang)) })
+	earlier := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return !hs.startOf(g).Before(hs.holdsFrom(first.Gang)) })
+	awaited := hs.awaitedAmong(ending, first)
 	yieldsTo := func(item *queue.Item) bool {
-		return !isRival(item) || hs.yieldsTurn(first.Gang, item, cmp.Or(hs.outcome(first.Gang).Reservation, &plan.Reservation{}).Start)
+		return !isRival(item) || hs.yieldsTurn(first.Gang, item, cmp.Or(hs.outcome(first.Gang).Reservation, &plan.Reservation{}).Start) ||
+			(item.Unit != nil && slices.Contains(awaited, item.Gang))
 	}
 	trials, obstacle := 0, facts.Result{}
 	isTakenBy := func(found *facts.Result) bool {
@@ -122,6 +124,15 @@ func (hs *holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 		return hs.usesLimitOf(&obstacle, found)
 	}
 	return hold{first.Gang, limits.TurnHolds, yieldsTo, isTakenBy}, true
+}
+
+// awaitedAmong returns the growing jobs that an item has to wait for even if all others end. More workers for such a job delay nobody, and
+// bring its end closer.
+func (hs *holds) awaitedAmong(ending []*gang.Info, first *queue.Item) []*gang.Info {
+	growing := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return len(g.Elastic) == 0 || g.NeverEnds() })
+	return slices.DeleteFunc(growing[:min(len(growing), maxHoldTrials)], func(g *gang.Info) bool {
+		return hs.tryAfter(first, slices.DeleteFunc(slices.Clone(ending), func(other *gang.Info) bool { return other == g })).Holds
+	})
 }
 
 // worthAwaiting returns the gangs below a queue whose end would make room for the first one.
