@@ -42,6 +42,9 @@ func (rn *renewer) findSuccessors(r *renewal) plan.NodeObstacle {
 			return obstacle
 		}
 	}
+	if r.group.Outage != nil && !r.isEnding { // If the move went wrong, no new node could make up for it.
+		return plan.NoSuccessor
+	}
 	if r.saving > 0 {
 		if obstacle := rn.obstacleOfPrice(r, t); obstacle != "" {
 			return obstacle
