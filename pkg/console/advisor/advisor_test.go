@@ -88,6 +88,13 @@ func TestAdvise(t *testing.T) {
 		t.Errorf("with more nodes, got %+v among %+v", more, changes)
 	}
 
+	train := in.Snapshot.Gang(id)
+	train.StartBackoffUntil = w.Now.Add(time.Hour)
+	if changes, err := a.Advise(t.Context(), in, id); err != nil || len(changes) != 1 {
+		t.Errorf("after a failed start, got %+v and the error %v", changes, err)
+	}
+	train.StartBackoffUntil = time.Time{}
+
 	// Both changes need nodes to boot, and a simulation that has run out of time does not get that far.
 	now := state.Time
 	a.Now = func() time.Time { now = now.Add(time.Hour); return now }

@@ -100,7 +100,8 @@ func (c candidate) apply(s *simulate.ClusterSnapshot, config *v1alpha1.Config) (
 // is shown.
 func candidatesFor(in overview.Input, cluster *simulate.ClusterSnapshot, id snapshot.GangID) (all [][]candidate) {
 	g := in.Snapshot.Gang(id)
-	if g == nil {
+	// A simulation assumes that pods work, so any change that ends the pause after a failed start would seem to repair its cause.
+	if g == nil || in.Snapshot.Now.Before(g.StartBackoffUntil) {
 		return nil
 	}
 	remedy := whatif.RemedyFor(in.Snapshot, in.Plan, g)
