@@ -94,7 +94,10 @@ func TestSimulateStatesItsConditions(t *testing.T) {
 		{large + "defaults: {scaling: {nodeGroups: [large]}}", "", "changed its result: defaults.scaling.nodeGroups."},
 		{"defaults: {scaling: {}}", queues, "changed its result: the annotation capmgr.io/scaling of queue research."},
 		{spot + "defaults: {scaling: {}}", "", "never interrupts: spot."},
-		{spot + "defaults: {scaling: {}}", " --spot spot=1d", ""},
+		{spot + "defaults: {scaling: {}}", " --spot spot=1d", "The other systems use Spot nodes, and capmgr uses none."},
+		{spot + "defaults: {scaling: {}}", " --spot spot=1d --others-spot never", ""},
+		{spot + "defaults: {scaling: {spotPolicy: Cheapest}}", " --spot spot=1d", "changed its result: defaults.scaling.spotPolicy."},
+		{"queues: {research: {scaling: {}}}\nscheduling: {useEmptyNodesBeyondLimits: true}", "", "changed its result: the lack of defaults.scaling."},
 	} {
 		page := tempFile(t, "")
 		out := prints(t, "simulate --trace ../../../docs/simulate/teams.csv --page "+page+" --config "+tempFile(t, base+test.config)+test.flags,
@@ -106,4 +109,16 @@ func TestSimulateStatesItsConditions(t *testing.T) {
 			t.Errorf("the page lacks %q: %v", test.want, err)
 		}
 	}
+}
+
+func TestSimulateSaysWhenOnlyCapmgrGainsFromSpot(t *testing.T) {
+	const config = `apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaults: {scaling: {spotPolicy: Cheapest}}
+nodeGroups:
+- {name: small, provider: karpenter, karpenter: {nodePool: gpu}, instanceType: g5.xlarge, maxNodes: 50}
+- {name: spot, provider: karpenter, karpenter: {nodePool: gpu, capacityType: spot}, instanceType: g5.xlarge, hourlyPrice: 0.4, maxNodes: 9}
+`
+	prints(t, "simulate --trace ../../../docs/simulate/teams.csv --others-spot never --config "+tempFile(t, config),
+		"capmgr gains from Spot nodes that this simulation never interrupts: spot.")
 }

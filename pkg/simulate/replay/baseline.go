@@ -93,7 +93,9 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 		next := timeline.Earliest(action, event)
 		if b.isOver(next) || b.isCanceled != nil && b.isCanceled() {
 			result := b.result(name)
-			result.UninterruptedSpot = b.uninterruptedSpot()
+			for _, p := range b.pools {
+				b.noteSpot(result, p.Group)
+			}
 			return result
 		}
 		b.now = next
@@ -108,15 +110,6 @@ func (b *baseline) runWith(a autoscaler, name string) *Result {
 		}
 		b.advance(b.now, b.level())
 	}
-}
-
-func (b *baseline) uninterruptedSpot() (groups []string) {
-	for _, p := range b.pools {
-		if hasLaunched := p.Serial > firstSerial; hasLaunched && p.isSpot() && b.SpotLifetimes[p.Name] == 0 {
-			groups = append(groups, p.Name)
-		}
-	}
-	return groups
 }
 
 // schedule binds pending pods, and starts the jobs whose pods are all bound.

@@ -73,14 +73,26 @@ func (c *Comparison) Conditions() (sentences []string) {
 		sentences = append(sentences, "Only capmgr obeys these settings, which changed its result: "+someOf(c.Restrictions)+".",
 			"Compare the other systems with the second column.")
 	}
+	return append(sentences, c.spotConditions()...)
+}
+
+func (c *Comparison) spotConditions() (sentences []string) {
+	capmgr, others := c.Systems[0], c.Systems[1:]
+	if !capmgr.UsesSpot && slices.ContainsFunc(others, func(r *Result) bool { return r.UsesSpot }) {
+		sentences = append(sentences, "The other systems use Spot nodes, and capmgr uses none.",
+			"By default, it avoids them for work that an interruption would destroy.")
+	}
 	var groups []string
-	for _, s := range c.Systems {
+	for _, s := range others {
 		groups = append(groups, s.UninterruptedSpot...)
 	}
-	if slices.Sort(groups); len(groups) > 0 {
-		sentences = append(sentences,
-			"The other systems gain from Spot nodes that this simulation never interrupts: "+someOf(slices.Compact(groups))+".",
-			"By default, capmgr avoids Spot nodes for work that an interruption would destroy. To simulate interruptions, add --spot "+groups[0]+"=1d.")
+	gain := "The other systems gain"
+	if len(groups) == 0 {
+		gain, groups = "capmgr gains", capmgr.UninterruptedSpot
+	}
+	if groups = slices.Compact(slices.Sorted(slices.Values(groups))); len(groups) > 0 {
+		sentences = append(sentences, gain+" from Spot nodes that this simulation never interrupts: "+someOf(groups)+".",
+			"To simulate interruptions, add --spot "+groups[0]+"=1d.")
 	}
 	return sentences
 }

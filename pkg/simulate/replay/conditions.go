@@ -61,6 +61,17 @@ func (r *Replay) groups() map[string]*simulate.Group {
 	return groups
 }
 
+// noteSpot records in the result of a run whether it has launched Spot instances in a node group.
+func (r *Replay) noteSpot(result *Result, g *simulate.Group) {
+	if hasLaunched := g.Serial > firstSerial; !hasLaunched || g.CapacityType != v1alpha1.CapacityTypeSpot {
+		return
+	}
+	result.UsesSpot = true
+	if r.SpotLifetimes[g.Name] == 0 {
+		result.UninterruptedSpot = append(result.UninterruptedSpot, g.Name)
+	}
+}
+
 // capacityTypeOf returns the capacity type of a node group. Reserved instances count as on-demand.
 func capacityTypeOf(g *simulate.Group) string {
 	if g.CapacityType == v1alpha1.CapacityTypeSpot {

@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -111,6 +112,9 @@ func (r *Replay) Capmgr(ctx context.Context) (*Result, Announcements, error) {
 	announcements, forecastError := c.announcer.finish(c.runs)
 	result := c.result("capmgr")
 	result.Obstacle = c.obstacle()
+	for _, name := range slices.Sorted(maps.Keys(c.world.Groups)) {
+		r.noteSpot(result, c.world.Groups[name])
+	}
 	return result, announcements, errors.Join(err, forecastError)
 }
 

@@ -27,6 +27,8 @@ var restrictions = []restriction{
 	scalingField("maxMonthlyCost", func(s *v1alpha1.Scaling) { s.MaxMonthlyCost = nil }),
 	scalingField("maxNewNodesPerHour", func(s *v1alpha1.Scaling) { s.MaxNewNodesPerHour = nil }),
 	scalingField("nodeGroups", func(s *v1alpha1.Scaling) { s.NodeGroups, s.TiedNodeGroups = nil, nil }),
+	scalingField("spotPolicy", func(s *v1alpha1.Scaling) { s.SpotPolicy = "" }),
+	missingScaling,
 	queueSetting("the monthly budget", func(q *queuev2.Queue) { delete(q.Annotations, v1alpha1.MaxMonthlyCostAnnotation) }),
 	queueSetting("the annotation "+v1alpha1.ScalingAnnotation, func(q *queuev2.Queue) {
 		if q.Annotations[v1alpha1.ScalingAnnotation] != "" {
@@ -53,6 +55,20 @@ func scalingField(field string, remove func(*v1alpha1.Scaling)) restriction {
 		}
 		return places
 	}
+}
+
+// missingScaling is the restriction that a queue without any scaling settings buys no nodes.
+func missingScaling(r *Replay) []string {
+	isAnnotated := map[string]bool{}
+	for _, q := range r.Queues {
+		isAnnotated[q.Name] = q.Annotations[v1alpha1.ScalingAnnotation] != ""
+	}
+	lacksScaling := func(j Job) bool { return r.Config.Queues[r.queueOf(j)].Scaling == nil && !isAnnotated[r.queueOf(j)] }
+	if r.Config.Defaults.Scaling != nil || !slices.ContainsFunc(r.Jobs, lacksScaling) {
+		return nil
+	}
+	r.Config.Defaults.Scaling = &v1alpha1.Scaling{}
+	return []string{"the lack of defaults.scaling"}
 }
 
 func queueSetting(name string, remove func(*queuev2.Queue)) restriction {

@@ -33,7 +33,9 @@ type Result struct {
 
 	// Interruptions counts how often jobs lost a node to the cloud.
 	Interruptions int `json:"interruptions"`
-	// UninterruptedSpot names the Spot node groups that a baseline has used, although no interruptions were simulated for them.
+	// UsesSpot is true if the system has launched any Spot instance.
+	UsesSpot bool `json:"-"`
+	// UninterruptedSpot names the Spot node groups that the system has used, although no interruptions were simulated for them.
 	UninterruptedSpot []string `json:"uninterruptedSpot,omitempty"`
 	// Moves counts the evictions that only took a job to other nodes. GPUHoursLostByMoves is the work that they destroyed, plus the time
 	// until the jobs ran again.
