@@ -176,6 +176,7 @@ func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*tr
 		if more, err = t.forecast.Step(); err != nil {
 			return nil, err
 		}
+		t.notePartialStart()
 	}
 	if t.started() {
 		t.finish()
@@ -200,6 +201,8 @@ type observed struct {
 	out      *trial.Trial
 
 	needsAutoscaler bool
+	// startedGangs is how many of the gangs have started without waiting for an unknown end.
+	startedGangs int
 	// statuses come from the last plan.
 	statuses []*plan.Status
 }
@@ -293,6 +296,21 @@ func (t *observed) started() bool {
 	return true
 }
 
+// notePartialStart prices the gangs that have started, because the others may never do so. For example, each replica of a Deployment is
+// a gang of its own.
+func (t *observed) notePartialStart() {
+	started := 0
+	for id := range t.gangs {
+		if s := t.forecast.Starts[id]; s != nil && s.started && s.UnknownEnd == "" {
+			started++
+		}
+	}
+	if started > t.startedGangs {
+		t.startedGangs, t.out.StartsInPart = started, started < len(t.gangs)
+		t.setCost(t.forecast.World.Snapshot())
+	}
+}
+
 // finish adds when the last gang has started, and what all of them cost.
 func (t *observed) finish() {
 	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
@@ -328,7 +346,7 @@ func (t *observed) setCost(s *snapshot.Snapshot) {
 			total, isDeclared = total+commitments.CostOf(g), isDeclared && g.ExpectedRuntime > 0
 		}
 	}
-	if isDeclared {
+	if isDeclared && !t.out.StartsInPart {
 		const cent = v1alpha1.Dollar / 100
 		t.out.TotalCost = (v1alpha1.Dollars(total) + cent/2) / cent * cent
 	}

@@ -73,16 +73,23 @@ func (t *observed) setWorkers(w *trial.Workers, id snapshot.GangID, running int)
 	}
 }
 
-// workersOf counts the Ray workers of a gang that have nodes, and those that its owner has asked for.
+// workersOf counts the workers of a gang that have nodes, and those that its owner has asked for. Outside Ray, every pod is a worker.
 func workersOf(g *snapshot.Gang) (running, requested int) {
 	for _, group := range g.Groups {
-		if w := group.Workers; w != nil {
-			requested += w.DesiredReplicas * w.Hosts
-			for _, p := range g.Members {
-				if p.Group == group.Name && p.Node != "" && !p.Terminating {
-					running++
+		existing, bound := 0, 0
+		for _, p := range g.Members {
+			if p.Group == group.Name && !p.Terminating {
+				existing++
+				if p.Node != "" {
+					bound++
 				}
 			}
+		}
+		switch w := group.Workers; {
+		case w != nil:
+			running, requested = running+bound, requested+w.DesiredReplicas*w.Hosts
+		case g.Ray.Cluster.UID == "":
+			running, requested = running+bound, requested+existing
 		}
 	}
 	return running, requested

@@ -61,9 +61,7 @@ func TestPlanFollowsTheRequestedWorkers(t *testing.T) {
 	try("replicas: 1", "replicas: 0", "It would run at once")
 }
 
-func TestPlanNamesTheLimitOfANodePool(t *testing.T) {
-	newHome(t)
-	const nodePool = `
+const nodePoolWithTwoGPUs = `
 apiVersion: karpenter.sh/v1
 kind: NodePool
 metadata: {name: gpu}
@@ -74,6 +72,22 @@ spec:
       nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: gpu}
       requirements: [{key: karpenter.k8s.aws/instance-family, operator: In, values: [g5]}]
 `
-	prints(t, "plan -f "+tempFile(t, nodePool)+" -f "+tempFile(t, autoscaledService), "wants 1 replica of",
+
+func TestPlanNamesTheLimitOfANodePool(t *testing.T) {
+	newHome(t)
+	prints(t, "plan -f "+tempFile(t, nodePoolWithTwoGPUs)+" -f "+tempFile(t, autoscaledService), "wants 1 replica of",
 		"at most 0 nodes under limits.nvidia.com/gpu of NodePool gpu")
+}
+
+func TestPlanSaysThatOnlySomePodsRun(t *testing.T) {
+	newHome(t)
+	const (
+		pod        = "spec: {schedulerName: capmgr, containers: [{name: main, image: app, resources: {limits: {cpu: 2, nvidia.com/gpu: 1}}}]}"
+		deployment = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: embed}, spec: {replicas: 3, template: {" + pod + "}}}"
+		job        = `{apiVersion: batch/v1, kind: Job, metadata: {name: sweep, annotations: {kai.scheduler/batch-min-member: "1"}},
+  spec: {parallelism: 4, template: {` + pod + "}}}"
+	)
+	command := "plan -f " + tempFile(t, nodePoolWithTwoGPUs) + " -f "
+	prints(t, command+tempFile(t, "---\n"+deployment), "Only a part of it is expected to start.", "Costs     $2.012/h")
+	prints(t, command+tempFile(t, "---\n"+job), "job/default/sweep: 2 of 4 would run in about 4m", "Costs     $2.012/h")
 }

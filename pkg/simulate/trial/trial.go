@@ -36,12 +36,14 @@ type Trial struct {
 	After message.Text `json:"after,omitzero"`
 	// UnknownEnd names the workload that has to end first, if it is not known when that will be.
 	UnknownEnd message.Text `json:"unknownEnd,omitzero"`
+	// StartsInPart is true if Start is zero although some of its gangs start.
+	StartsInPart bool `json:"startsInPart,omitempty"`
 	// LookedUntil is set if the simulation was cut off before the start. It is the time that the simulation had reached.
 	LookedUntil time.Time `json:"lookedUntil,omitzero"`
 
 	// ShortStarts has the Ray workloads that would start with fewer workers than their replicas.
 	ShortStarts []ShortStart `json:"shortStarts,omitempty"`
-	// Workers follows the Ray workloads that lack workers at their start. The costs include the workers that come later.
+	// Workers follows the workloads that lack workers at their start. The costs include the workers that come later.
 	Workers []Workers `json:"workers,omitempty"`
 
 	// Stops has the workloads that would lose pods to it, and Launches the nodes that would be bought for it.
@@ -158,7 +160,7 @@ func (t *Trial) Fprint(out io.Writer) {
 	if len(t.Launches) > 0 {
 		line("Launches", "%s", t.launchesText())
 	}
-	if !t.Start.IsZero() && (t.HourlyCost > 0 || !t.GetsNoWorkers()) {
+	if t.HourlyCost > 0 || !t.Start.IsZero() && !t.GetsNoWorkers() {
 		line("Costs", "%s/h while it runs, its part of the nodes that it uses", snapshot.Dollars(t.HourlyCost))
 	}
 	if t.TotalCost > 0 {
@@ -198,6 +200,8 @@ func (t *Trial) startText() string {
 		return fmt.Sprintf("It would wait for %s, which has no known end.", t.UnknownEnd)
 	case !t.LookedUntil.IsZero():
 		return fmt.Sprintf("Not all of it would start within %s, which is as far as the simulation got.", Duration(t.LookedUntil.Sub(t.Time)))
+	case t.StartsInPart:
+		return "Only a part of it is expected to start."
 	case t.Start.IsZero():
 		return "It is not expected to start."
 	case t.After.IsZero():

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 )
 
-// Workers says what becomes of the requested workers of a Ray workload that starts without some of them.
+// Workers says what becomes of the requested workers of a workload that starts without some of them.
 type Workers struct {
 	Workload  string `json:"workload"`
 	Requested int    `json:"requested"`
