@@ -136,6 +136,11 @@ func readGPUPool(ctx context.Context, provider *karpenter.Provider, name string)
 		return gpuPool{}, err
 	}
 	pool := gpuPool{name: name, groups: groups, obstacle: "allows none of the GPU instance types that capmgr knows"}
+	if onlyReserved, err := provider.AllowsOnlyReserved(ctx, name); err != nil {
+		return gpuPool{}, err
+	} else if onlyReserved {
+		pool.obstacle = "allows only reserved instances, and the status of its node class lists no usable reservation with GPUs"
+	}
 	var usable []cloud.NodeGroup
 	for _, g := range groups {
 		if obstacle := karpenter.Obstacle(g); obstacle != "" {

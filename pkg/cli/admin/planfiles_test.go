@@ -91,3 +91,14 @@ func TestPlanSaysThatOnlySomePodsRun(t *testing.T) {
 	prints(t, command+tempFile(t, "---\n"+deployment), "Only a part of it is expected to start.", "Costs     $2.012/h")
 	prints(t, command+tempFile(t, "---\n"+job), "job/default/sweep: 2 of 4 would run in about 4m", "Costs     $2.012/h")
 }
+
+func TestPlanSaysThatFilesHaveNoReservations(t *testing.T) {
+	newHome(t)
+	const class = `---
+{apiVersion: karpenter.k8s.aws/v1, kind: EC2NodeClass, metadata: {name: gpu}, spec: {capacityReservationSelectorTerms: [{id: cr-1}]}}`
+	others := " -f " + tempFile(t, class) + " -f " + tempFile(t, autoscaledService)
+	prints(t, "plan -f "+tempFile(t, nodePoolWithTwoGPUs)+others, "NodePool gpu has no capacity reservations")
+
+	onlyReserved := strings.Replace(nodePoolWithTwoGPUs, "[g5]}", "[g5]}, {key: karpenter.sh/capacity-type, operator: In, values: [reserved]}", 1)
+	prints(t, "plan -f "+tempFile(t, onlyReserved)+others, "allows only reserved instances")
+}

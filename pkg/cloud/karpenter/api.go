@@ -99,6 +99,8 @@ type nodeClass struct {
 		NetworkInterfaces   []struct {
 			InterfaceType string `json:"interfaceType"`
 		} `json:"networkInterfaces"`
+		// ReservationTerms select the capacity reservations that Karpenter then lists in the status.
+		ReservationTerms []struct{} `json:"capacityReservationSelectorTerms"`
 		// EphemeralStorage exists only in EKS Auto Mode.
 		EphemeralStorage struct {
 			Size string `json:"size"`

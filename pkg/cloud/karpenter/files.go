@@ -79,8 +79,15 @@ func (f *Files) complete(ctx context.Context, name string) error {
 		f.Assumptions = append(f.Assumptions, fmt.Sprintf("%s %s, which is not in the files, has the default disk and kubelet settings", ref.Kind, ref.Name))
 	}
 	b, err := New(f).readBlueprint(ctx, name)
-	if err != nil || len(b.class.Status.Subnets)+len(b.zones(cloud.GroupConfig{})) > 0 {
+	if err != nil {
 		return err
+	}
+	if len(b.class.Spec.ReservationTerms) > 0 && len(b.class.Status.CapacityReservations) == 0 {
+		f.Assumptions = append(f.Assumptions,
+			fmt.Sprintf("NodePool %s has no capacity reservations, because the status of %s %s lists none", name, ref.Kind, ref.Name))
+	}
+	if len(b.class.Status.Subnets)+len(b.zones(cloud.GroupConfig{})) > 0 {
+		return nil
 	}
 	const region = catalog.PriceRegion
 	f.Assumptions = append(f.Assumptions, fmt.Sprintf("NodePool %s has subnets in the zones a, b and c of %s, because its requirements name no zones", name, region))

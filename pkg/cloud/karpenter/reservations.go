@@ -65,6 +65,18 @@ func (b *blueprint) reservationsOf(g cloud.GroupConfig) (usable []cloud.Reservat
 	return usable
 }
 
+// AllowsOnlyReserved reports whether a NodePool rules out both on-demand and Spot instances.
+func (p *Provider) AllowsOnlyReserved(ctx context.Context, name string) (bool, error) {
+	b, err := p.readBlueprint(ctx, name)
+	if err != nil {
+		return false, err
+	}
+	allows := func(capacityType string) bool {
+		return b.requirements().allow(map[string]string{capacityTypeLabel: capacityType})
+	}
+	return !allows(v1alpha1.CapacityTypeOnDemand) && !allows(v1alpha1.CapacityTypeSpot), nil
+}
+
 // reservedMarkets returns the markets of the usable reservations for instance types with GPUs.
 func (b *blueprint) reservedMarkets() (markets []cloud.Market) {
 	for _, r := range b.class.Status.CapacityReservations {
