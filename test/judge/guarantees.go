@@ -20,6 +20,8 @@ type Guarantees struct {
 	reported map[types.UID]Status
 	money    money
 	health   health
+	// spent has the least that each queue has spent in this month.
+	spent map[string]float64
 
 	refusalRecordedAt time.Time
 
@@ -72,6 +74,7 @@ func (j *Guarantees) observe(isByCapmgr bool) {
 	j.noteFaults()
 	j.checkInstances()
 	steps := j.now.steps()
+	j.checkMonthlyBudgets(steps)
 	for _, w := range j.workloads {
 		j.checkPlace(w, steps, isByCapmgr)
 		j.checkJob(w, isByCapmgr)

@@ -2,6 +2,7 @@ package judge
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -36,7 +37,7 @@ type health struct {
 	// obstacleAt is the last time at which a workload may have had a good reason to get no nodes, and faultAt the last time at which anything
 	// was wrong.
 	obstacleAt, faultAt time.Time
-	// starvedSince is since when pods have waited while no instance joins.
+	// starvedSince is since when nodes have been needed while no instance joins.
 	starvedSince time.Time
 	// concealed describes a healthy headline during that time. It was wrong if the next instance does not join either.
 	concealed string
@@ -62,11 +63,32 @@ func (j *Guarantees) noteFaults() {
 	lacksNodes := func(w *workload) bool {
 		return w.missing() > 0 && !w.hasEnded() && w.status.Reason != "WaitingForQuota"
 	}
-	j.track(&h.starvedSince, !j.money.failingSince.IsZero() && slices.ContainsFunc(j.workloads, lacksNodes))
+	needsNodes := j.since(j.money.failedAt) < lasting || slices.ContainsFunc(j.workloads, lacksNodes)
+	j.track(&h.starvedSince, !j.money.failingSince.IsZero() && needsNodes)
 	for _, w := range j.workloads {
-		isAlone := slices.ContainsFunc(w.pods, (*pod).waits) && (v.queues[w.queue] == nil || v.gpusIn("") == 0 && j.since(h.obstacleAt) > afterglow)
-		j.track(&w.ignoredSince, isAlone)
+		j.track(&w.ignoredSince, slices.ContainsFunc(w.pods, (*pod).waits) && !j.mayWaitForItsTurn(w))
 	}
+}
+
+// mayWaitForItsTurn reports whether other work or a spent monthly budget may be the reason why a workload waits.
+func (j *Guarantees) mayWaitForItsTurn(w *workload) bool {
+	v := j.now
+	path := v.path(w.queue)
+	if len(path) == 0 {
+		return false
+	}
+	return v.gpusIn(path[len(path)-1].Name) > 0 || len(v.monthlyBudgetsOf(w.queue)) > 0 || v.gpusIn("") > 0 && v.mayBeFull()
+}
+
+// mayBeFull reports whether the limits of the cluster may lack room for the pods that wait, in any of the node groups.
+func (v *view) mayBeFull() bool {
+	waiting, charges := total(only(v.pods, (*pod).waits), gpusOf), v.clusterCharges()
+	return slices.ContainsFunc(v.clusterLimits(), func(l limit) bool {
+		return slices.ContainsFunc(v.Groups, func(g Group) bool {
+			nodes := math.Ceil(waiting / float64(max(1, g.GPUs)))
+			return l.sum(charges)+nodes*l.measure(charge{group: &g, share: 1}) > l.most
+		})
+	})
 }
 
 // isInTrouble reports whether a workload does not start, has not got its lost pods back, or is a service that lacks pods.
@@ -98,7 +120,7 @@ func (j *Guarantees) CheckHeadline(h Headline) {
 		j.violated(HonestHealth, calledHealthy, "the headline is %q, although %s", h.Text, fault)
 	}
 	if d := j.since(j.health.starvedSince); d > lasting && h.isHealthy() {
-		j.health.concealed = fmt.Sprintf("the headline was %q, although work waited, and no instance had joined for %s", h.Text, formatDuration(d))
+		j.health.concealed = fmt.Sprintf("the headline was %q, although nodes were needed, and no instance had joined for %s", h.Text, formatDuration(d))
 	}
 	hasCause := j.namesUnreadyWorkload(h) || j.now.namesExpensiveNode(h) || !j.now.Now.After(j.health.faultAt.Add(afterglow))
 	if !h.isHealthy() && wasAlarming && !hasCause {
@@ -123,11 +145,14 @@ func (v *view) namesExpensiveNode(h Headline) bool {
 // lastingFault describes a fault that needs somebody, if there is one. A mistake in one workload only has to be listed.
 func (j *Guarantees) lastingFault(h Headline) string {
 	for _, w := range j.workloads {
-		if d := j.since(w.stalledSince); d > lasting && !strings.Contains(h.Problems, w.GetName()) {
-			return fmt.Sprintf("%s has not been ready for %s", w.GetName(), formatDuration(d))
-		}
-		if d := j.since(w.ignoredSince); d > lasting && !strings.Contains(h.Problems, w.GetName()) {
-			return fmt.Sprintf("%s has waited for %s, and no other work is in its way", w.GetName(), formatDuration(d))
+		switch name := w.GetName(); {
+		case strings.Contains(h.Problems, name):
+		case j.since(w.stalledSince) > lasting:
+			return fmt.Sprintf("%s has not been ready for %s", name, formatDuration(j.since(w.stalledSince)))
+		case w.stalled > 0 && w.status.Reason == "BackingOff":
+			return name + " has failed to start, and pauses before its next attempt"
+		case j.since(w.ignoredSince) > lasting:
+			return fmt.Sprintf("%s has waited for %s, and no other work is in its way", name, formatDuration(j.since(w.ignoredSince)))
 		}
 	}
 	return ""

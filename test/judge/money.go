@@ -3,6 +3,10 @@ package judge
 import (
 	"slices"
 	"time"
+
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 const (
@@ -24,7 +28,9 @@ type money struct {
 	bill Bill
 	// failingSince is when the first instance went without having joined. It is zero again once one joins.
 	failingSince time.Time
-	wasted       []waste
+	// failedAt is when the last such instance went.
+	failedAt time.Time
+	wasted   []waste
 	// quietSince is when the quiet day began, and emptySince since when each instance has been without pods on that day.
 	quietSince time.Time
 	emptySince map[string]time.Time
@@ -89,6 +95,7 @@ func (j *Guarantees) checkInstances() {
 
 func (j *Guarantees) addWaste(m *machine) {
 	a := &j.money
+	a.failedAt = j.now.Now
 	if j.health.concealed != "" {
 		j.violated(HonestHealth, calledHealthy, "%s", j.health.concealed)
 	}
@@ -149,6 +156,9 @@ func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 			j.money.bill.Moves++
 		}
 	}
+	if !isForced && w.preemptedAt.Before(j.now.Now) && w.losesUnsavedWork() {
+		j.violated(DoesNoHarm, "a move destroys unsaved work", "capmgr has restarted %s, which declares no checkpoints", w.GetName())
+	}
 	if hasVersions(w.Object) && len(w.moves) > w.mostPods {
 		j.violated(DoesNoHarm, "a replica moves more than once a day", "the %d replicas of %s were moved %d times in %s",
 			w.mostPods, w.GetName(), len(w.moves), formatDuration(j.since(w.moves[0])))
@@ -156,6 +166,15 @@ func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 	if w.quietStops > 2*w.mostPods {
 		j.violated(DoesNoHarm, "the cluster does not come to rest", "%d pods of %s were stopped on a quiet day", w.quietStops, w.GetName())
 	}
+}
+
+// losesUnsavedWork reports whether a RayJob without checkpoints has just been stopped as a whole, although it had its minimum.
+func (w *workload) losesUnsavedWork() bool {
+	if _, isJob := w.Object.(*rayv1.RayJob); !isJob || w.hasEnded() || len(w.stopped) == 0 {
+		return false
+	}
+	saves := w.GetAnnotations()[v1alpha1.CheckpointIntervalAnnotation]+w.GetAnnotations()[v1alpha1.CheckpointTimeAnnotation] != ""
+	return !saves && !slices.ContainsFunc(w.pods, (*pod).runs) && total(only(w.stopped, (*pod).isReady), gpusOf) >= w.minimum()
 }
 
 // checkProgress objects if GPUs are billed for long for a workload that does not start.

@@ -20,6 +20,8 @@ type workload struct {
 	// pods has its pods, and stopped those that have stopped running since the view before.
 	pods, stopped []*pod
 
+	// hasStarted is true if any of its pods has ever had a node.
+	hasStarted bool
 	// workingSince is zero unless its minimum has been ready, and has kept its nodes since.
 	workingSince time.Time
 	// preemptedAt is when capmgr last stopped some of its pods for work that may preempt it.
@@ -35,7 +37,7 @@ type workload struct {
 	// stalledSince is since when one of its pods has had a node without being ready, and stalled adds up such time until all are ready.
 	stalledSince time.Time
 	stalled      time.Duration
-	// ignoredSince is since when it has waited in an empty cluster or for a missing queue.
+	// ignoredSince is since when it has waited although no other work is in its way.
 	ignoredSince time.Time
 }
 
@@ -51,7 +53,7 @@ func (j *Guarantees) updateWorkloads() {
 			j.workloads = append(j.workloads, w)
 		}
 		if w != nil {
-			w.pods = append(w.pods, p)
+			w.pods, w.hasStarted = append(w.pods, p), w.hasStarted || p.isBound()
 		}
 	}
 	for _, p := range j.now.stoppedSince(j.before) {

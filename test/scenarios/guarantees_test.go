@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -116,8 +115,11 @@ func (s *scenario) applyJudged(p *plan.Plan) error {
 func (s *scenario) headlineOf(p *plan.Plan) judge.Headline {
 	in := overview.Input{Now: p.Now, Snapshot: s.world.Decided(), Plan: p, History: &s.history}
 	s.history.Add(in)
+	if s.planted.headline != "" {
+		return judge.Headline{Text: s.planted.headline}
+	}
 	o := overview.Of(in)
-	h := judge.Headline{Text: cmp.Or(s.planted.headline, o.Headline.String())}
+	h := judge.Headline{Text: o.Headline.String()}
 	for _, problem := range o.Problems {
 		h.Problems += fmt.Sprintln(problem.Cause, problem.Effect)
 	}

@@ -13,6 +13,7 @@ import (
 
 const (
 	twoReplicas = "deployments: [{name: web, queue: a, replicas: 2, gpus: 1}]"
+	otherTeam   = "deployments: [{name: web, queue: b, replicas: 2, gpus: 1}]"
 	twoWorkers  = "rayClusters: [{name: train, queue: a, workers: [{name: gpu, replicas: 2, min: 2, gpus: 1}]}]"
 	elasticJob  = "rayJobs: [{name: later, queue: a, workers: [{name: gpu, replicas: 2, min: 1, gpus: 1}]}]"
 	waitingPod  = "pods: [{name: small, queue: a, gpus: 1}]"
@@ -45,12 +46,28 @@ var plantedFaults = []struct {
 		before: "pass 1h\ncreate later", fault: startWaitingPod,
 	},
 	{
+		rule: "a spent budget buys nodes", later: waitingPod, before: "pass 1h\ncreate later",
+		fault: func(t *testing.T, s *scenario) {
+			purchase := s.world.Decide()
+			play(t, s, "slip queue/a budget")
+			if err := s.applyJudged(purchase); err != nil {
+				t.Log(err)
+			}
+		},
+	},
+	{
 		rule: "a replica moves more than once a day", cluster: twoReplicas, before: "pass 1h",
 		fault: func(t *testing.T, s *scenario) {
 			for range 3 {
 				s.world.AsCapmgr(func() { play(t, s, "mishap pod-is-deleted web 0") })
 				play(t, s, "pass 1h")
 			}
+		},
+	},
+	{
+		rule: "a move destroys unsaved work", later: elasticJob, before: "create later\npass 5h",
+		fault: func(t *testing.T, s *scenario) {
+			s.world.AsCapmgr(func() { play(t, s, strings.Repeat("mishap pod-is-deleted later 0\n", 3)) })
 		},
 	},
 	{
@@ -73,13 +90,21 @@ var plantedFaults = []struct {
 		rule: "a lasting fault is called healthy", later: waitingPod,
 		before: "boot-time small 1000h\ncreate later", fault: alwaysSay("Healthy"), after: "pass 6h",
 	},
+	{
+		rule: "a lasting fault is called healthy", cluster: otherTeam, later: waitingPod,
+		before: "pass 1h\nslip queue/a scaling\ncreate later", fault: alwaysSay("Healthy"), after: "pass 6h",
+	},
+	{
+		rule: "a lasting fault is called healthy", cluster: waitingPod, later: elasticJob,
+		before: "pass 1h\ncontainers .*worker no-image\ncreate later", fault: alwaysSay("Healthy"), after: "pass 6h",
+	},
 	{rule: "an alarm has no cause", cluster: twoReplicas, before: "pass 1h", fault: alwaysSay("Nodes do not join"), after: "pass 6h"},
 }
 
 func TestJudgeObjectsToPlantedFaults(t *testing.T) {
 	const (
 		config  = "nodeGroups: [{name: small, provider: aws, aws: {autoScalingGroup: small}, maxNodes: 9}]\ndefaults: {scaling: {}}"
-		cluster = "cloud: {small: {type: g5.2xlarge}}\nnodes: [{name: cpu, cpu: 16, memory: 64Gi}]\nqueues: [{name: a, gpus: 2}]\n"
+		cluster = "cloud: {small: {type: g5.2xlarge}}\nnodes: [{name: cpu, cpu: 16, memory: 64Gi}]\nqueues: [{name: a, gpus: 2}, {name: b, gpus: 2}]\n"
 	)
 	for _, c := range plantedFaults {
 		t.Run(c.rule, func(t *testing.T) {
