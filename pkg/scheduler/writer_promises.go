@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -29,11 +30,21 @@ func (wr *writer) writePromises(tried []*facts.Outcome) {
 		} else {
 			promise.KeepsTurn = isReservationInterrupted(o)
 		}
-		if len(promise.Places) > 0 || isReservationInterrupted(o) {
+		if len(promise.Places) > 0 || isReservationInterrupted(o) || wr.wasServedWithoutStart(o) {
 			wr.plan.Promises = append(wr.plan.Promises, promise)
 		}
 	}
 	wr.nominate()
+}
+
+// wasServedWithoutStart reports whether pods were evicted or nodes bought for a gang that has yet to start. It gets a promise even without
+// any place, because the next decision would take a missing one for lost, and let it exceed its limits on any node.
+func (wr *writer) wasServedWithoutStart(o *facts.Outcome) bool {
+	if o.WasComplete || len(o.Missing) == 0 || len(o.Bind) > 0 {
+		return false
+	}
+	isForIt := func(e facts.Eviction) bool { return e.Beneficiary == o.Info }
+	return wr.rules.accounts.isExempt(o.Info, nil, limits.SecondCheck) || slices.ContainsFunc(wr.evictions, isForIt)
 }
 
 // unboundPlaces returns the places of a gang in the order in which the next decision gives them to its pods.
