@@ -40,15 +40,15 @@ func TestFortnights(t *testing.T) {
 			t.Parallel()
 			f := generate.DrawFortnight(seed)
 			s, err := playFortnight(t, f, "")
+			last := s
 			if err == nil && s.guarantees.Bill().Moves > 0 {
-				var unmoved *scenario
-				if unmoved, err = playForBill(t, f.WithoutOptionalMoves()); err == nil {
-					s.guarantees.CompareWith(unmoved.guarantees.Bill())
+				if last, err = playForBill(t, f.WithoutOptionalMoves()); err == nil {
+					s.guarantees.CompareWith(last.guarantees.Bill())
 				}
 			}
 			if results.add(played, seed); err != nil {
 				results.add("ended with an error", seed)
-				t.Errorf("%v\n\n%s", err, s.guarantees.Timeline.Until(s.world.Now, 40))
+				t.Errorf("%s%v\n\n%s", when(last != s, "without optional moves: "), err, last.guarantees.Timeline.Until(last.world.Now, 40))
 			}
 			bill := s.guarantees.Bill()
 			t.Logf("the bill is $%.0f for %.0f GPU-hours, with %d moves", bill.Dollars, bill.GPUHours, bill.Moves)
