@@ -82,9 +82,7 @@ func (w *objects) checkBind(p *corev1.Pod) error {
 		return fmt.Errorf("pod %s/%s is bound to %s, which does not exist", p.Namespace, p.Name, p.Spec.NodeName)
 	case n.Spec.Unschedulable:
 		return wrong("is cordoned")
-	case !slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
-		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
-	}):
+	case !isReadyNode(n):
 		return wrong("is not Ready")
 	}
 	if g := w.GroupOf(n.Name); g != nil {
@@ -141,11 +139,30 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 			pending = append(pending, w.requestsOf(p))
 		}
 	}
-	if isRunning && len(pending) == 0 { // Its workers have found other nodes while these were booting.
+	// Its workers have found other nodes while these were booting, or it cannot use any node yet.
+	if len(pending) == 0 && (isRunning || w.awaitsHungNode(r)) {
 		return false
 	}
 	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
 	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
+}
+
+// awaitsHungNode reports whether the RayJob of a request has an old pod on a node that hangs. It cannot be resumed until that pod is gone.
+func (w *objects) awaitsHungNode(r *v1alpha1.CapacityRequest) bool {
+	for _, p := range w.pods {
+		// The RayCluster of the pod is gone, but KubeRay has named it after the job.
+		isOfJob := r.Spec.Gang.Kind == "RayJob" && p.Namespace == r.Namespace && strings.HasPrefix(p.Name, r.Spec.Gang.Name+"-")
+		if n := w.Node(p.Spec.NodeName); isOfJob && p.DeletionTimestamp != nil && n != nil && !isReadyNode(n) {
+			return true
+		}
+	}
+	return false
+}
+
+func isReadyNode(n *corev1.Node) bool {
+	return slices.ContainsFunc(n.Status.Conditions, func(c corev1.NodeCondition) bool {
+		return c.Type == corev1.NodeReady && c.Status == corev1.ConditionTrue
+	})
 }
 
 // willBind reports whether any step of the plan binds a pod to a node. The order of the binds has no meaning.
