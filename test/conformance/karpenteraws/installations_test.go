@@ -62,6 +62,8 @@ func TestInstallationsWithoutKarpenter(t *testing.T) {
 	t.Run("quota beyond the limits", func(t *testing.T) {
 		const warning = "the quotas of the queues add up to 1000"
 		e.install(t, "docs/start/eks.md")
+		// create queue asks the manager for the node groups, and a new leader answers only after its first cycle.
+		e.Await(t, "capmgr status --all -o json", `"instanceType": *"g5`)
 		for _, command := range []string{
 			"capmgr create queue large --gpus 1000",
 			"capmgr eks init --kubeconfig $KUBECONFIG --cluster " + aws.ClusterName + " --region " + aws.Region,
