@@ -63,6 +63,7 @@ func (m *Memory) AddLosses(s, previous *snapshot.Snapshot, intentOf func(uid str
 	})
 	gangs := m.gangsWithLosses(s, func(l *Loss) bool { return len(l.Pods) > 0 })
 	for workload, l := range m.Losses {
+		l.Successors.Seen = len(l.Successors.among(gangs[workload]))
 		if _, open := l.Split(assumedPods(gangs[workload])); len(open.Pods) > 0 {
 			if s.Losses == nil {
 				s.Losses = map[string]snapshot.Loss{}
@@ -154,7 +155,6 @@ func (l *Loss) endPlaceIfWhole(g *snapshot.Gang) {
 func (l *Loss) fill(started []*snapshot.Pod) {
 	if len(l.Pods) > 0 {
 		_, l.Loss = l.Split(started)
-		l.Successors.Seen += len(started)
 	}
 }
 
@@ -204,7 +204,7 @@ func (m *Memory) addLostPods(s *snapshot.Snapshot, g *snapshot.Gang, now time.Ti
 		l.Admission, l.AwaitedMove = admissionIn(s, g)
 	}
 	l.Pods, l.Owner, l.StartedAt = slices.Concat(l.Pods, pods), cmp.Or(g.RootOwner, g.Workload()), startOf(g)
-	l.LostAt, l.Until, l.Successors = now, now.Add(lossRetention), successors{Since: now}
+	l.LostAt, l.Until, l.Successors = now, now.Add(lossRetention), successorsOfLossAt(now)
 	if g.IsReplica() && g.Kind == "Pod" && l.WithNodes() == 0 {
 		l.Until = now.Add(replicaRetention)
 	}

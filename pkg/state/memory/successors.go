@@ -7,20 +7,32 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// successors counts the pods of a workload that have started since it last lost a pod.
+// successors counts the running pods of a workload that have started since shortly before it last lost a pod.
 type successors struct {
 	Since time.Time `json:"since"`
 	Seen  int       `json:"seen,omitempty"`
 }
 
-// unseen returns the pods of a workload's gangs that have started since the last leader saved its state. Without them, a loss would
-// excuse a second set of pods from the limits.
-func (s successors) unseen(gangs []*snapshot.Gang) (pods []*snapshot.Pod) {
+// successorsOfLossAt begins the count a second early, because pods record their start in whole seconds. Only the count can then tell a
+// successor from a pod that started just before the loss.
+func successorsOfLossAt(at time.Time) successors {
+	return successors{Since: at.Truncate(time.Second).Add(-time.Second)}
+}
+
+// among returns the pods of a workload's gangs that count, the oldest first.
+func (s successors) among(gangs []*snapshot.Gang) (pods []*snapshot.Pod) {
 	for _, g := range gangs {
 		pods = append(pods, confirmedOnlyIn(g, nil)...)
 	}
 	pods = slices.DeleteFunc(pods, func(p *snapshot.Pod) bool { return s.Since.IsZero() || !p.Started.After(s.Since) })
 	slices.SortStableFunc(pods, func(a, b *snapshot.Pod) int { return a.Started.Compare(b.Started) })
+	return pods
+}
+
+// unseen returns the pods that have started since the last leader saved its state. Without them, a loss would excuse a second set of pods
+// from the limits.
+func (s successors) unseen(gangs []*snapshot.Gang) []*snapshot.Pod {
+	pods := s.among(gangs)
 	return pods[min(max(0, s.Seen), len(pods)):]
 }
 

@@ -81,3 +81,40 @@ func TestRefusedBindNeitherGrantsNorEndsAnExemption(t *testing.T) {
 		previous = s
 	}
 }
+
+// A pod records its start in whole seconds, so its status does not tell whether it started just before a loss or just after it.
+func TestPodsThatStartInTheSecondOfALoss(t *testing.T) {
+	second := takeover.Truncate(time.Second)
+	// at returns the cluster some milliseconds into that second. The pod named lost is an hour old, and the others start in that second.
+	at := func(milliseconds time.Duration, pods ...string) *snapshot.Snapshot {
+		g := &snapshot.Gang{ID: "g", UID: "g", Kind: "RayCluster"}
+		for _, name := range pods {
+			p := podOn(name, name, name)
+			if p.Started = second; name == "lost" {
+				p.Started = second.Add(-time.Hour)
+			}
+			g.Members = append(g.Members, p)
+		}
+		return &snapshot.Snapshot{
+			Now: second.Add(milliseconds * time.Millisecond), Gangs: []*snapshot.Gang{g},
+			Nodes: []*snapshot.Node{{Name: "lost", Cordoned: true}, {Name: "peer"}, {Name: "successor"}},
+		}
+	}
+	for name, c := range map[string]struct {
+		afterCrash []string
+		wantLost   int
+	}{
+		"a pod that started before the loss replaces nothing": {[]string{"peer"}, 1},
+		"a pod that started after the loss replaces it":       {[]string{"peer", "successor"}, 0},
+	} {
+		m, before := Open(Memory{}, &v1alpha1.Config{}), at(100, "lost", "peer")
+		noOwner := func(string) Intent { return UnknownOwner }
+		m.AddLosses(before, nil, noOwner)
+		m.AddLosses(at(200, "peer"), before, noOwner)
+		s := at(20_000, c.afterCrash...)
+		m.AddLosses(s, nil, noOwner)
+		if lost := len(s.Losses["g"].Pods); lost != c.wantLost {
+			t.Errorf("%s: the next leader finds %d lost pods, want %d", name, lost, c.wantLost)
+		}
+	}
+}
