@@ -14,7 +14,7 @@ import (
 // for. An error fails the scenario at the current event. Scenarios run in parallel, so a check must not keep state.
 //
 // These checks are for what a plan says. What must hold after its steps were applied is in test/framework/invariants.
-var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{tenancy.Check, checkUnschedulable, checkReasons, checkJobsSurvive}
+var planChecks = []func(*snapshot.Snapshot, *plan.Plan) error{tenancy.Check, checkUnschedulable, checkReasons, checkSentences, checkJobsSurvive}
 
 func checkReasons(_ *snapshot.Snapshot, p *plan.Plan) error {
 	for _, s := range p.Statuses {

@@ -5,8 +5,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // This file has all the code that reads the sentences in a plan. A scenario sees a sentence only if it asks for it with
@@ -20,6 +23,18 @@ func planText(p *plan.Plan) string {
 }
 
 func statusText(s *plan.Status) string { return s.Sentence() }
+
+// checkSentences requires that whatever follows the message of a status begins like a sentence.
+func checkSentences(_ *snapshot.Snapshot, p *plan.Plan) error {
+	for _, s := range p.Statuses {
+		for _, text := range []string{s.NextAction.String(), s.Advice.String()} {
+			if first, _ := utf8.DecodeRuneInString(text); unicode.IsLower(first) && !strings.HasPrefix(text, "capmgr") {
+				return fmt.Errorf("a sentence in the status of %s begins in lower case: %s", s.Gang, text)
+			}
+		}
+	}
+	return nil
+}
 
 func stepText(s plan.Step) string { return s.String() }
 

@@ -237,18 +237,18 @@ func reservedLimitTexts(r *facts.Result) resultTexts {
 	if r.Awaited == nil {
 		return resultTexts{
 			message:    message.Plain("the room that it needs is reserved for the replacement of a pod that has just stopped"),
-			nextAction: message.Plain("it gets that room if no replacement is created"),
+			nextAction: message.Plain("It gets that room if no replacement is created"),
 		}
 	}
 	if r.Awaited.Place.IsHeld {
 		return resultTexts{
 			message:    message.Format("the room that it needs is reserved for %s, which has lost pods", r.Awaited.Ref().Mention()),
-			nextAction: message.Plain("it gets that room if those pods cannot be replaced within 30 minutes"),
+			nextAction: message.Plain("It gets that room if those pods cannot be replaced within 30 minutes"),
 		}
 	}
 	return resultTexts{
 		message:    message.Format("what is left of its queue's limit is reserved for %s, which is ahead of it", r.Awaited.Ref().Mention()),
-		nextAction: message.Plain("it starts after that workload, or when the room is no longer held for it"),
+		nextAction: message.Plain("It starts after that workload, or when the room is no longer held for it"),
 		advice:     message.Plain("To start sooner, give it a higher priority than that workload"),
 	}
 }
