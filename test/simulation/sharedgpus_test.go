@@ -79,6 +79,7 @@ func (a podAPI) Create(ctx context.Context, p *corev1.Pod, _ metav1.CreateOption
 			return nil // the garbage collector deletes the pod at once
 		}
 		p = p.DeepCopy()
+		snapshot.SetDefaultRequests(&p.Spec) // The API server does so too, and a holder names its GPU only as a limit.
 		p.Status.Phase = corev1.PodPending
 		w.pods.put(p)
 		w.logLocked("created %s on %s", p.Name, n.Name)
