@@ -55,15 +55,15 @@ func (w *world) bindAsOtherScheduler(rc *rayv1.RayCluster, p *corev1.Pod) {
 }
 
 // leastGPUsAfterPurchase returns the thousandths of GPUs that a gang must be allowed to use if nodes are bought for it. That is its minimum,
-// unless it is a service or has a pod from kube-scheduler, and is working without that minimum. It may then grow by one worker.
+// unless it is a service or was started by kube-scheduler, and is working without that minimum. It may then grow by one worker.
 func (w *world) leastGPUsAfterPurchase(g *gang) int64 {
 	var used, worker int64
-	worksInPart := false
+	worksInPart := slices.Contains(w.boundByOthers, g.uid)
 	for _, p := range w.pods.list() {
 		isRunning := p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p)
 		if isRunning && gangNameOf(p) == g.name {
 			used, worker = used+gpusOf(p), max(worker, gpusOf(p))
-			worksInPart = worksInPart || p.Spec.SchedulerName == corev1.DefaultSchedulerName || p.Labels["priorityClassName"] == "inference"
+			worksInPart = worksInPart || p.Labels["priorityClassName"] == "inference"
 		}
 	}
 	if !worksInPart || used == 0 {
