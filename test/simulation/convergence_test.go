@@ -3,6 +3,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,12 +25,12 @@ func (w *world) unfinished(t *testing.T) string {
 	_ = (&state.Observer{Cache: m, Groups: w.config.NodeGroups, Providers: l.providers()}).Observe(t.Context())
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.stateConfigMap != nil { // earlier restarts protect gangs
+	if w.stateConfigMap != nil { // Earlier restarts protect gangs, and lost pods keep their place.
 		saved, err := memory.Parse(w.stateConfigMap.Data["state.json"])
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.Restore(memory.Memory{Gangs: saved.Gangs})
+		m.Restore(memory.Memory{Gangs: saved.Gangs, Losses: saved.Losses})
 	}
 	newView(m).update(w)
 	m.Advance(time.Now())
@@ -119,8 +120,10 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 		fits = slices.Contains(w.boundByOthers, g.uid) && g.bound["headgroup"] > 0 && g.boundPods > 1
 	case plan.Suspended:
 		fits = g.suspended
-	case plan.ExceedsLimit, plan.WaitingForQuota:
+	case plan.ExceedsLimit:
 		fits = limit
+	case plan.WaitingForQuota:
+		fits = limit || w.leavesRoomForWaitingGang(v)
 	case plan.NonPreemptibleOverQuota:
 		fits = g.nonPreemptible && quota
 	case plan.ScalingLimitReached:
@@ -132,6 +135,13 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 		return ""
 	}
 	return fmt.Sprintf("%s has %v of %v pods, but its status is %s: %s", g.name, g.bound, g.min, v.Reason, v.Message)
+}
+
+// leavesRoomForWaitingGang reports whether a status says that the rest of a limit is reserved for a gang, and that gang is indeed waiting.
+func (w *world) leavesRoomForWaitingGang(v plan.Status) bool {
+	return slices.ContainsFunc(w.gangs(), func(g *gang) bool {
+		return !g.isComplete() && strings.HasSuffix(v.Message.String(), "/"+g.name+", which is ahead of it")
+	})
 }
 
 // occupiedGPUs returns the GPUs, in thousandths, of the purchased nodes on which a queue has pods. Their unused GPUs may count against its
