@@ -134,7 +134,9 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	first := offers[0].Group.Outage.Count % len(offers) // Zones take turns, because the fault may affect only one of them.
 	offers = slices.Concat(offers[first:], offers[:first])
 	slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.Group.Price, b.Group.Price) })
-	least, now, w := offers[0].Group.Price, p.Snapshot.Now, &Warm{Market: p.Market, podSet: snapshot.CanaryPodSet}
+	// A group at its limit may never get another node, so it does not make the others expensive.
+	cheapest := max(0, slices.IndexFunc(offers, func(o Offer) bool { return p.Limits.Refusal(p.queues, o.Group, 1) == nil }))
+	least, now, w := offers[cheapest].Group.Price, p.Snapshot.Now, &Warm{Market: p.Market, podSet: snapshot.CanaryPodSet}
 	failedAt := func(o Offer) time.Time { return o.Group.Outage.ByGroup[o.Group.Name] }
 	slices.SortStableFunc(offers, func(a, b Offer) int { return failedAt(a).Compare(failedAt(b)) })
 	for _, o := range offers {
