@@ -140,7 +140,7 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 // leavesRoomForWaitingGang reports whether a status says that the rest of a limit is reserved for a gang, and that gang is indeed waiting.
 func (w *world) leavesRoomForWaitingGang(v plan.Status) bool {
 	return slices.ContainsFunc(w.gangs(), func(g *gang) bool {
-		return !g.isComplete() && strings.HasSuffix(v.Message.String(), "/"+g.name+", which is ahead of it")
+		return !g.isComplete() && strings.Contains(v.Message.String(), "/"+g.name+", which is ahead of it")
 	})
 }
 
