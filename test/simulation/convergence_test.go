@@ -25,12 +25,12 @@ func (w *world) unfinished(t *testing.T) string {
 	_ = (&state.Observer{Cache: m, Groups: w.config.NodeGroups, Providers: l.providers()}).Observe(t.Context())
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.stateConfigMap != nil { // Earlier restarts protect gangs, and lost pods keep their place.
+	if w.stateConfigMap != nil { // The manager has to go on respecting earlier restarts, losses and moves.
 		saved, err := memory.Parse(w.stateConfigMap.Data["state.json"])
 		if err != nil {
 			t.Fatal(err)
 		}
-		m.Restore(memory.Memory{Gangs: saved.Gangs, Losses: saved.Losses})
+		m.Restore(saved)
 	}
 	newView(m).update(w)
 	m.Advance(time.Now())
