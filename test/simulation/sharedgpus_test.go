@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -83,11 +84,25 @@ func (a podAPI) Create(ctx context.Context, p *corev1.Pod, _ metav1.CreateOption
 		p.Status.Phase = corev1.PodPending
 		w.pods.put(p)
 		w.logLocked("created %s on %s", p.Name, n.Name)
-		if err := invariants.CheckNode(n, w.podsOn(n.Name)); err != nil {
-			w.violation("%s gets no GPU: %v", p.Name, err)
-		}
+		w.admitHolder(p, n)
 		return nil
 	}))
+}
+
+// admitHolder rejects a holder for which no GPU is left, as the kubelet does. That is the manager's fault, unless the GPU has gone to a pod
+// that its watch may not have delivered yet.
+func (w *world) admitHolder(holder *corev1.Pod, n *corev1.Node) {
+	if invariants.CheckNode(n, w.podsOn(n.Name)) == nil {
+		return
+	}
+	known := slices.DeleteFunc(w.podsOn(n.Name), func(p *corev1.Pod) bool {
+		return p.Name != holder.Name && (foreign(p) || isHolder(p)) && time.Since(p.CreationTimestamp.Time) < watchLag
+	})
+	if err := invariants.CheckNode(n, known); err != nil {
+		w.violation("%s gets no GPU: %v", holder.Name, err)
+	}
+	w.pods.edit(holder, func(p *corev1.Pod) { p.Status.Phase, p.Status.Reason = corev1.PodFailed, "UnexpectedAdmissionError" })
+	w.logLocked("the kubelet of %s has rejected %s", n.Name, holder.Name)
 }
 
 // startHolders starts the holders of GPUs, as the kubelet does.
@@ -153,7 +168,7 @@ func (w *world) checkUnused(holder *corev1.Pod) {
 // unusedHolder returns a pod that holds a GPU which no pod shares, or "".
 func (w *world) unusedHolder() string {
 	for _, p := range w.pods.list() {
-		if isHolder(p) && len(w.sharing(sharing.HeldGroup(p, systemNamespace))) == 0 {
+		if isHolder(p) && !terminated(p) && len(w.sharing(sharing.HeldGroup(p, systemNamespace))) == 0 {
 			return p.Name
 		}
 	}
