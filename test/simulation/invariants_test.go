@@ -33,7 +33,7 @@ func (w *world) checkBind(p *corev1.Pod) {
 		w.violation("%v", err)
 	}
 	w.checkSharedGPUs(p)
-	if gpusOf(p) == 0 || w.limitsChangedRecently(queueOf(p)) {
+	if gpusOf(p) == 0 || w.limitsChangedRecently(queueOf(p)) || w.isAdoptedService(gangNameOf(p)) {
 		return
 	}
 	for _, q := range w.queueAndAncestors(queueOf(p)) {

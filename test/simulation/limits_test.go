@@ -56,6 +56,7 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		return
 	}
 	needed := w.leastGPUsAfterPurchase(g)
+	needsQuota := g.nonPreemptible && !w.isAdoptedService(g.name)
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		// A gang that needs both victims and new nodes gets the nodes first.
@@ -64,7 +65,7 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 				"%s is created for %s, which exceeds the limit of queue %s: %d used, %d requested, limit %g",
 				r.Name, g.name, q, used, needed, gpu.Limit)})
 		}
-		if used := w.use(q, g.uid, true); g.nonPreemptible && gpu.Quota >= 0 && float64(used+needed) > gpu.Quota*1000 {
+		if used := w.use(q, g.uid, true); needsQuota && gpu.Quota >= 0 && float64(used+needed) > gpu.Quota*1000 {
 			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g",
 				r.Name, g.name, q, used, needed, gpu.Quota)
 		}

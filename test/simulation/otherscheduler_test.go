@@ -54,6 +54,12 @@ func (w *world) bindAsOtherScheduler(rc *rayv1.RayCluster, p *corev1.Pod) {
 	}
 }
 
+// isAdoptedService reports whether kube-scheduler has started a service. It may be above its quota then, and still gets lost pods back.
+func (w *world) isAdoptedService(name string) bool {
+	rc := w.clusters.get("ml/" + name)
+	return rc != nil && slices.Contains(w.boundByOthers, rc.UID) && rc.Labels[v1alpha1.PriorityClassLabel] == v1alpha1.PriorityClassInference
+}
+
 // leastGPUsAfterPurchase returns the thousandths of GPUs that a gang must be allowed to use if nodes are bought for it. That is its minimum,
 // unless it is a service or was started by kube-scheduler, and is working without that minimum. It may then grow by one worker.
 func (w *world) leastGPUsAfterPurchase(g *gang) int64 {
