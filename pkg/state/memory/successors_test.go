@@ -118,3 +118,24 @@ func TestPodsThatStartInTheSecondOfALoss(t *testing.T) {
 		}
 	}
 }
+
+// The cache takes a pod for terminating as soon as its eviction is planned, and the loss may be saved before the eviction is sent.
+func TestEvictionThatACrashPreventsIsNoLoss(t *testing.T) {
+	cluster := func(isEvicted bool) *snapshot.Snapshot {
+		p := podOn("worker", "old", "old")
+		p.Started, p.Terminating = takeover.Add(-time.Hour), isEvicted
+		return &snapshot.Snapshot{
+			Now:   takeover,
+			Gangs: []*snapshot.Gang{{ID: "g", UID: "g", Kind: "RayCluster", Members: []*snapshot.Pod{p}}},
+			Nodes: []*snapshot.Node{{Name: "old", Cordoned: true}},
+		}
+	}
+	m, noOwner := Open(Memory{}, &v1alpha1.Config{}), func(string) Intent { return UnknownOwner }
+	before, assumed, afterCrash := cluster(false), cluster(true), cluster(false)
+	m.AddLosses(before, nil, noOwner)
+	m.AddLosses(assumed, before, noOwner)
+	m.AddLosses(afterCrash, nil, noOwner)
+	if first, next := len(assumed.Losses["g"].Pods), len(afterCrash.Losses["g"].Pods); first != 1 || next != 0 {
+		t.Errorf("the first leader finds %d lost pods and the next one %d, want 1 and 0", first, next)
+	}
+}

@@ -42,6 +42,7 @@ func (m *Memory) takeOverLosses(s *snapshot.Snapshot, intentOf func(string) Inte
 		l := m.Losses[workload]
 		l.fill(l.Successors.unseen(gangs))
 		for _, g := range gangs {
+			l.forgetSurvivors(g)
 			l.endPlaceIfWhole(g)
 		}
 	}
@@ -67,6 +68,14 @@ func (m *Memory) takeOverLosses(s *snapshot.Snapshot, intentOf func(string) Inte
 		m.addLostPods(s, g, s.Now, pods).DisturbedAt = s.Now
 	}
 	m.Working = nil
+}
+
+// forgetSurvivors drops the lost pods that still run in a gang, because the last leader has planned their eviction but never sent it.
+func (l *Loss) forgetSurvivors(g *snapshot.Gang) {
+	l.Loss = l.Only(func(lost snapshot.LostPod) bool {
+		p := memberOf(g, lost.UID)
+		return p == nil || !isRunning(p)
+	})
 }
 
 // unseenLostPods returns the terminating pods of a gang. The other pods that it lacks are taken to have run in a group, which may be nil.
