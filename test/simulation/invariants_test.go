@@ -20,11 +20,10 @@ func (w *world) checkBind(p *corev1.Pod) {
 	if n == nil {
 		return // deleted during the call
 	}
-	// Two schedulers that bind at the same time do not see each other's pods. The node then stays overcommitted, because no kubelet
-	// rejects one of them here.
+	// After a race, the node stays overcommitted, because no kubelet rejects one of the pods here.
 	isOverfull := invariants.CheckNode(n, w.podsOn(n.Name)) != nil
 	pods := slices.DeleteFunc(w.podsOn(n.Name), func(o *corev1.Pod) bool {
-		if isOverfull && foreign(o) && time.Since(o.CreationTimestamp.Time) < watchLag {
+		if isOverfull && mayBeUnseen(o) {
 			w.racers = append(w.racers, o.UID)
 		}
 		return slices.Contains(w.racers, o.UID)
@@ -43,6 +42,12 @@ func (w *world) checkBind(p *corev1.Pod) {
 				p.Name, q, used, gpu.Quota)
 		}
 	}
+}
+
+// mayBeUnseen reports whether the manager's watch may not have delivered a pod yet. That matters for the pods of other schedulers, and for
+// the holders that a failed bind has left behind.
+func mayBeUnseen(p *corev1.Pod) bool {
+	return (foreign(p) || isHolder(p)) && time.Since(p.CreationTimestamp.Time) < watchLag
 }
 
 // maxRepeats is how often the manager may make the same call within repeatWindow. More calls indicate a loop without

@@ -95,9 +95,7 @@ func (w *world) admitHolder(holder *corev1.Pod, n *corev1.Node) {
 	if invariants.CheckNode(n, w.podsOn(n.Name)) == nil {
 		return
 	}
-	known := slices.DeleteFunc(w.podsOn(n.Name), func(p *corev1.Pod) bool {
-		return p.Name != holder.Name && (foreign(p) || isHolder(p)) && time.Since(p.CreationTimestamp.Time) < watchLag
-	})
+	known := slices.DeleteFunc(w.podsOn(n.Name), func(p *corev1.Pod) bool { return p.Name != holder.Name && mayBeUnseen(p) })
 	if err := invariants.CheckNode(n, known); err != nil {
 		w.violation("%s gets no GPU: %v", holder.Name, err)
 	}
