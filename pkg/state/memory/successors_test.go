@@ -86,7 +86,7 @@ func TestRefusedBindNeitherGrantsNorEndsAnExemption(t *testing.T) {
 func TestPodsThatStartInTheSecondOfALoss(t *testing.T) {
 	second := takeover.Truncate(time.Second)
 	// at returns the cluster some milliseconds into that second. The pod named lost is an hour old, and the others start in that second.
-	at := func(milliseconds time.Duration, pods ...string) *snapshot.Snapshot {
+	at := func(milliseconds int, pods ...string) *snapshot.Snapshot {
 		g := &snapshot.Gang{ID: "g", UID: "g", Kind: "RayCluster"}
 		for _, name := range pods {
 			p := podOn(name, name, name)
@@ -96,7 +96,7 @@ func TestPodsThatStartInTheSecondOfALoss(t *testing.T) {
 			g.Members = append(g.Members, p)
 		}
 		return &snapshot.Snapshot{
-			Now: second.Add(milliseconds * time.Millisecond), Gangs: []*snapshot.Gang{g},
+			Now: second.Add(time.Duration(milliseconds) * time.Millisecond), Gangs: []*snapshot.Gang{g},
 			Nodes: []*snapshot.Node{{Name: "lost", Cordoned: true}, {Name: "peer"}, {Name: "successor"}},
 		}
 	}
