@@ -104,10 +104,13 @@ func (w *world) isMove(g *gang, p *corev1.Pod) bool {
 	return true
 }
 
-// hasSoleReplica reports whether a node runs the only replica of a service. It then stays, and nothing is gained by moving its other pods.
-func (w *world) hasSoleReplica(node string) bool {
+// hasVitalPod reports whether a node runs the head or the only replica of a service. It then stays, and nothing is gained by moving its other
+// pods.
+func (w *world) hasVitalPod(node string) bool {
 	return slices.ContainsFunc(w.services, func(s *service) bool {
-		return s.replicas == 1 && slices.ContainsFunc(w.replicasOf(s.name), func(p *corev1.Pod) bool { return p.Spec.NodeName == node })
+		return slices.ContainsFunc(w.podsOn(node), func(p *corev1.Pod) bool {
+			return strings.HasPrefix(p.Name, s.name+"-") && (s.replicas == 1 || p.Labels[ray.GroupLabel] == ray.HeadGroup)
+		})
 	})
 }
 
@@ -115,7 +118,7 @@ func (w *world) hasSoleReplica(node string) bool {
 func (w *world) unfinishedRenewal() string {
 	for _, s := range w.services {
 		for _, p := range w.replicasOf(s.name) {
-			if !w.isTroubled && s.wasUp && (!isReady(p) || w.isDue(p.Spec.NodeName)) && !w.hasSoleReplica(p.Spec.NodeName) {
+			if !w.isTroubled && s.wasUp && (!isReady(p) || w.isDue(p.Spec.NodeName)) && !w.hasVitalPod(p.Spec.NodeName) {
 				return p.Name + " is not ready on a current node"
 			}
 		}
