@@ -163,7 +163,7 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 	case rq.recovery.restartOnPurchase(item):
 		return
 	default:
-		rq.abandonPurchase(b, result)
+		rq.abandonPurchase(b, item, result)
 		return
 	}
 	for item := range rq.itemsOf(g) {
@@ -183,14 +183,14 @@ func (rq *requests) runsOn(b *snapshot.CapacityRequest, g *gang.Info) bool {
 // abandonPurchase ends a request whose nodes are usable but do not let the gang start. The request fails only if its own nodes are
 // unsuitable. It is simply released if other pods have yet to leave the additional capacity that the gang needs, if they have taken that
 // capacity, or if another request of the gang has just failed.
-func (rq *requests) abandonPurchase(b *snapshot.CapacityRequest, result facts.Result) {
+func (rq *requests) abandonPurchase(b *snapshot.CapacityRequest, item *queue.Item, result facts.Result) {
 	g := rq.gangs[b.Gang]
-	if rq.autoscalerTimeout(result.Item) != nil {
+	if rq.autoscalerTimeout(item) != nil {
 		rq.updateRequest(b, plan.RequestReleased, facts.RestNotAdded, nil)
 		return
 	}
 	isBadLuck := g.HasMinimum || g.PurchaseAttempts-b.EarlierRefusals <= maxUnluckyPurchases
-	if isBadLuck && rq.recovery.getsRoom(result.Item) {
+	if isBadLuck && rq.recovery.getsRoom(item) {
 		rq.updateRequest(b, plan.RequestReleased, facts.RestIsFreed, nil)
 		return
 	}
