@@ -30,6 +30,9 @@ type Unavailable struct {
 	Zone *Offer
 	// Failed is set if a recent purchase for such pods has failed.
 	Failed *PodSetBackoff
+	// Failing is set if the limits allow a node group that would suit the pods, but it provides no working nodes, whatever the cause. The
+	// pods then do not merely wait for their turn, even if Limit is set for another group.
+	Failing *Offer
 
 	// Domain is set if a node group would suit the pods, but does not provide the required topology domain.
 	Domain *DomainRefusal
@@ -60,6 +63,15 @@ func (u *Unavailable) Until() time.Time {
 		return u.Failed.Until
 	}
 	return time.Time{}
+}
+
+// noteFailing records that an offer provides no nodes for some equal pods at the moment. For a group that has only reserved instances, that
+// is normal.
+func (p *Purchase) noteFailing(pods []*snapshot.Pod, o Offer, why *Unavailable) {
+	why.forgetNotSold()
+	if why.Failing == nil && !o.Group.OnlyReserved() && p.suits(pods[0], &o) && p.limitOn(pods, o) == nil {
+		why.Failing = new(o)
+	}
 }
 
 // DomainRefusal says why a group's nodes are not bought for some pods that would fit on them but require a topology level.
@@ -219,12 +231,28 @@ func (p *Purchase) domainRefusal(o *Offer, c *snapshot.TopologyConstraint) *Doma
 	return r
 }
 
+// NodesFail reports whether the cloud would launch nodes within the limits, but such nodes have not worked for the pods. u may be nil.
+func (u *Unavailable) NodesFail() bool {
+	return u != nil && u.Failing != nil && u.Failing.Unavailable == Available
+}
+
+// Refused returns an offer whose nodes the cloud has refused, preferably one within the limits, or nil if there is none. u may be nil.
+func (u *Unavailable) Refused() *Offer {
+	if u == nil {
+		return nil
+	}
+	for _, o := range []*Offer{u.Failing, u.Offer} {
+		if o != nil && o.Unavailable == BackingOff {
+			return o
+		}
+	}
+	return nil
+}
+
 // IsForbidden reports whether the cloud refuses the nodes for a reason that does not pass like a shortage, such as a quota or a missing
 // permission. u may be nil.
 func (u *Unavailable) IsForbidden() bool {
-	if u == nil || u.Offer == nil || u.Offer.Unavailable != BackingOff {
-		return false
-	}
+	refused := u.Refused()
 	passing := []string{SpotInterrupted, snapshot.InsufficientCapacity, snapshot.Throttled, snapshot.NodeGroupFull}
-	return !slices.Contains(passing, u.Offer.Backoff.Cause)
+	return refused != nil && !slices.Contains(passing, refused.Backoff.Cause)
 }

@@ -66,7 +66,7 @@ func (f *finder) noteWait(w waiter) {
 	switch reason := w.status.Reason; {
 	case reason == plan.WaitingForQuota || reason == plan.NonPreemptibleOverQuota:
 		f.waitForLimit(w)
-	case reason == plan.CapacityUnavailable:
+	case w.status.Obstacle.AwaitsNodeGroup:
 		f.waitForCloud(w)
 	case lacksRoom(reason):
 		f.waitForOthers(w)

@@ -138,6 +138,8 @@ type Obstacle struct {
 	ExceedsAlone bool
 	// IsBesideEmptyNodes is true if the scaling limits keep the gang off empty nodes.
 	IsBesideEmptyNodes bool
+	// AwaitsNodeGroup is true if a node group that the limits allow provides no nodes. The reason may name a limit on other groups.
+	AwaitsNodeGroup bool
 	// RefusedNodeGroup is the node group that the gang would buy from if the cloud had not refused to launch its nodes.
 	RefusedNodeGroup string
 	// FailedAutoscaler names the cluster's own autoscaler if the gang has waited for its nodes in vain.

@@ -216,7 +216,7 @@ func takeoverText(r *facts.Result) message.Text {
 // exceedsAlone reports whether no node group would provide the missing nodes even if all other workloads ended.
 func (x *Explainer) exceedsAlone(r *facts.Result) bool {
 	u := r.Unavailable
-	if u == nil || u.Limit == nil || r.Item == nil || x.Market == nil {
+	if u == nil || u.Limit == nil || u.Failing != nil || r.Item == nil || x.Market == nil {
 		return false
 	}
 	isFinal := func(l *limits.Exceeded) bool {

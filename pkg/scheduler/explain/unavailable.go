@@ -26,6 +26,8 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 		fit = fit.Then("capmgr cannot buy nodes for the %s", one)
 	}
 	switch {
+	case u.Limit != nil && u.NodesFail():
+		return followedBy(followedBy(fit, x.exceededLimitText(r)), x.failedNodesText(r))
 	case u.Limit != nil && (u.Limit.Kind == limits.MaxNodesOfGroup || u.Limit.Kind == limits.MaxNodesOfQueue):
 		// Other node groups might help, so the status says why they do not.
 		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(x.refusals(r, u.Limit.Group)))
@@ -44,13 +46,8 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 			u.Offer.Group.Name, u.Shortage.OnSale.Group.Name, float64(u.Shortage.Price)/float64(u.Shortage.Usual))
 	case u.Offer != nil:
 		return followedBy(fit, refusalsText(x.refusals(r, nil)))
-	case u.Rejected != nil:
-		return message.Format("the kubelets of node group %s rejected similar pods (%s)",
-			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
-	case u.Failed != nil && u.Failed.TimedOut:
-		return failedPurchaseText(u.Failed.FailedPodSet)
-	case u.Failed != nil:
-		return message.Format("it did not fit the nodes that were last bought for it: %s", x.NodesText(r))
+	case u.Rejected != nil || u.Failed != nil:
+		return x.failedNodesText(r)
 	case u.Zone != nil:
 		return message.Plain("its GPU pods must share a zone").
 			Then("Node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
@@ -59,6 +56,21 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
 	}
 	return x.noGroupFitsText(r)
+}
+
+// failedNodesText says how earlier nodes have failed such pods.
+func (x *Explainer) failedNodesText(r *facts.Result) message.Text {
+	switch u := r.Unavailable; {
+	case u.Rejected != nil:
+		return message.Format("the kubelets of node group %s rejected similar pods (%s)",
+			u.Rejected.Group.Name, u.Rejected.Group.RejectionOf(u.Pod.Class).Reason)
+	case u.Failed.TimedOut:
+		return failedPurchaseText(u.Failed.FailedPodSet)
+	case r.Nodes == nil:
+		return message.Plain("it did not fit the nodes that were last bought for it")
+	default:
+		return message.Format("it did not fit the nodes that were last bought for it: %s", x.NodesText(r))
+	}
 }
 
 // failedPurchaseText says why the nodes that were last bought for such pods did not become usable. These nodes are gone, so

@@ -120,7 +120,7 @@ func (r *Result) AwaitsRetry() bool {
 
 // Obstacle returns what keeps the pods waiting, as far as programs need to know it.
 func (r *Result) Obstacle() plan.Obstacle {
-	o := plan.Obstacle{NeedsAction: r.needsAction()}
+	o := plan.Obstacle{NeedsAction: r.needsAction(), AwaitsNodeGroup: r.awaitsNodeGroup()}
 	if lacksNodes := r.Reason == plan.NoNodeFits || r.Reason == plan.PurchasesDisabled; lacksNodes && r.WaitsForCapacity() {
 		o.NeedsUnusableNode = r.Nodes.Obstacles[0].Kind == placement.Unusable
 	}
@@ -130,10 +130,15 @@ func (r *Result) Obstacle() plan.Obstacle {
 	if l := r.Limit; l != nil && !r.Holds && !r.Terminating {
 		o.Limit = plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, Allowed: l.Allowed}
 	}
-	if u := r.Unavailable; u != nil && u.Offer != nil && u.Offer.Unavailable == scaling.BackingOff {
-		o.RefusedNodeGroup = u.Offer.Group.Name
+	if refused := r.Unavailable.Refused(); refused != nil {
+		o.RefusedNodeGroup = refused.Group.Name
 	}
 	return o
+}
+
+// awaitsNodeGroup reports whether the pods would get new nodes if a node group provided them.
+func (r *Result) awaitsNodeGroup() bool {
+	return r.Reason == plan.CapacityUnavailable || (r.isAtScalingLimit() && r.Unavailable != nil && r.Unavailable.Failing != nil)
 }
 
 func (r *Result) needsAction() bool {
@@ -146,7 +151,7 @@ func (r *Result) needsAction() bool {
 		return r.Autoscaler.HasFailed()
 	case r.Holds:
 		return r.Purchase == nil && r.Progress != nil && r.Progress.NotAccepted
-	case r.Reason == plan.CapacityUnavailable && r.Unavailable.IsNotSold():
+	case r.Reason == plan.CapacityUnavailable && r.Unavailable.IsNotSold(), r.isAtScalingLimit() && r.Unavailable.NodesFail():
 		return true
 	case r.Reason == plan.BackingOff: // Nodes or kubelets have failed, unless the next decision simply tries again.
 		return r.Unavailable != nil || !r.ETA.IsZero()

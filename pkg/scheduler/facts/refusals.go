@@ -54,7 +54,7 @@ func (o *Outcome) ObstacleToGrowth(exceedsAlone func(*Result) bool) plan.Reason 
 	isInTheWay := func(group string, r *Result) bool {
 		isOpportunistic := r.Item != nil && r.Item.Unit != nil && r.Item.Unit.Opportunistic
 		hasPods := o.Replicas[group] > 0 || slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Group == group && p.Node != "" })
-		getsNone := !hasPods && (r.Reason == plan.CapacityUnavailable || (r.isAtScalingLimit() && exceedsAlone(r)))
+		getsNone := !hasPods && (r.awaitsNodeGroup() || (r.isAtScalingLimit() && exceedsAlone(r)))
 		return !isOpportunistic && (getsNone || r.keepsFromGrowing())
 	}
 	for k := range o.Groups {
@@ -78,7 +78,7 @@ func (r *Result) keepsFromGrowing() bool {
 	if l := r.Limit; l != nil { // It counts only if not even one such worker could ever run.
 		return l.Requested > l.Allowed
 	}
-	isLimited := r.OverBudget != nil || r.isAtScalingLimit()
+	isLimited := r.OverBudget != nil || (r.isAtScalingLimit() && !r.awaitsNodeGroup())
 	return r.Reason != "" && !r.Provisional && !isLimited && (r.needsAction() || r.Unavailable.IsForbidden())
 }
 
