@@ -228,10 +228,19 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 	return all
 }
 
-// awaitsOthers reports whether the free GPUs of a machine are what a workload of another queue needs besides the nodes bought for it.
+// awaitsOthers reports whether the free GPUs of a machine may be planned for a workload of another queue that is about to start.
 func (v *view) awaitsOthers(m *machine, queue string) bool {
 	free := float64(m.group.GPUs) - total(m.pods, gpusOf)
-	return free > 0 && slices.ContainsFunc(v.requests, func(r *request) bool {
+	followsLeavingPod := func(p *pod) bool {
+		isInItsWay := func(old *pod) bool { return old.queue == p.queue && old.isBound() && old.isLeaving && old.MilliGPU > 0 }
+		return p.waits() && !v.isIn(p.queue, queue) && p.MilliGPU > 0 && gpusOf(p) <= free && slices.ContainsFunc(v.pods, isInItsWay)
+	}
+	return free > 0 && (v.completesPurchase(free, queue) || slices.ContainsFunc(v.pods, followsLeavingPod))
+}
+
+// completesPurchase reports whether some free GPUs are what a workload outside a queue needs besides the nodes bought for it.
+func (v *view) completesPurchase(free float64, queue string) bool {
+	return slices.ContainsFunc(v.requests, func(r *request) bool {
 		lacking := total(only(v.pods, func(p *pod) bool { return p.belongsTo(r.workload) && p.waits() }), gpusOf)
 		for _, other := range only(v.requests, func(other *request) bool { return other.workload == r.workload }) {
 			lacking -= total(v.ordered(other), gpus)
