@@ -140,6 +140,19 @@ func (j *Limits) predecessors(s *step) []*pod {
 	})
 }
 
+// leftBehind returns the pods that are still on the nodes from which a step moves others. A node that has been given to another pod since
+// then is not being emptied.
+func (j *Limits) leftBehind(s *step) (pods []*pod) {
+	for _, l := range j.lossesOf(s) {
+		there := only(j.now.pods, func(p *pod) bool { return p.isBound() && p.Spec.NodeName == l.Spec.NodeName })
+		hasArrived := func(p *pod) bool { return l.from.byUID[p.UID] == nil || !l.from.byUID[p.UID].isBound() }
+		if l.isByCapmgr && len(s.requests) == 0 && !slices.ContainsFunc(there, hasArrived) {
+			pods = append(pods, there...)
+		}
+	}
+	return pods
+}
+
 // movingWith returns the pods of a node, and the other pods of the jobs that have to restart with them.
 func (v *view) movingWith(node string) []*pod {
 	there := only(v.pods, func(p *pod) bool { return p.Spec.NodeName == node })

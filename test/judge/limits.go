@@ -191,7 +191,7 @@ func (j *Limits) checkScaling(l limit, s *step, all []*step) {
 	counted := only(all, func(other *step) bool { return j.now.isIn(other.queue, l.queue) && !j.isExempt(l, other) })
 	var replaced []*pod
 	for _, other := range counted {
-		replaced = append(replaced, j.predecessors(other)...)
+		replaced = slices.Concat(replaced, j.predecessors(other), j.leftBehind(other))
 	}
 	if used := l.sum(j.charges(l.queue, counted, replaced)); used > l.most+rounding {
 		j.exceeded(s, l.describe(used))
