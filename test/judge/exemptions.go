@@ -19,12 +19,19 @@ type loss struct {
 	*pod
 	// from is the last view in which it ran.
 	from                   *view
-	goneAt                 time.Time
+	stoppedAt, goneAt      time.Time
 	isByCapmgr, isReplaced bool
 }
 
 func (l *loss) isReplaceableBy(p *pod) bool {
 	return !l.isReplaced && p.belongsTo(l.workload.GetUID()) && (p.MilliGPU > 0) == (l.MilliGPU > 0)
+}
+
+// isMoving reports whether capmgr has recently stopped a pod in order to start it elsewhere. The node of a victim goes to another pod instead.
+func (l *loss) isMoving(now *view) bool {
+	hasArrived := func(p *pod) bool { return l.from.byUID[p.UID] == nil || !l.from.byUID[p.UID].isBound() }
+	isOpen := l.isByCapmgr && !l.isReplaced && now.Now.Sub(l.stoppedAt) < keptFor
+	return isOpen && !slices.ContainsFunc(now.podsOn(l.Spec.NodeName), hasArrived)
 }
 
 // forgetLosses lets each new pod replace a lost one, and drops the losses for which no successor was created in time.
@@ -140,22 +147,23 @@ func (j *Limits) predecessors(s *step) []*pod {
 	})
 }
 
-// leftBehind returns the pods that are still on the nodes from which a step moves others. A node that has been given to another pod since
-// then is not being emptied.
+// leftBehind returns the pods that are still on the nodes from which a step moves others.
 func (j *Limits) leftBehind(s *step) (pods []*pod) {
 	for _, l := range j.lossesOf(s) {
-		there := only(j.now.pods, func(p *pod) bool { return p.isBound() && p.Spec.NodeName == l.Spec.NodeName })
-		hasArrived := func(p *pod) bool { return l.from.byUID[p.UID] == nil || !l.from.byUID[p.UID].isBound() }
-		if l.isByCapmgr && len(s.requests) == 0 && !slices.ContainsFunc(there, hasArrived) {
-			pods = append(pods, there...)
+		if len(s.requests) == 0 && l.isMoving(j.now) {
+			pods = append(pods, j.now.podsOn(l.Spec.NodeName)...)
 		}
 	}
 	return pods
 }
 
+func (v *view) podsOn(node string) []*pod {
+	return only(v.pods, func(p *pod) bool { return p.isBound() && p.Spec.NodeName == node })
+}
+
 // movingWith returns the pods of a node, and the other pods of the jobs that have to restart with them.
 func (v *view) movingWith(node string) []*pod {
-	there := only(v.pods, func(p *pod) bool { return p.Spec.NodeName == node })
+	there := v.podsOn(node)
 	return only(v.pods, func(p *pod) bool {
 		return slices.ContainsFunc(there, func(o *pod) bool { return o == p || p.belongsTo(o.workload.GetUID()) && !hasVersions(p.workload) })
 	})

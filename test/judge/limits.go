@@ -64,7 +64,7 @@ func (j *Limits) advance(c Cluster, isByCapmgr bool) {
 	j.before, j.now = j.now, newView(c, j.now)
 	j.forgetPurchases()
 	for _, p := range j.now.stoppedSince(j.before) {
-		j.losses = append(j.losses, &loss{pod: p, from: j.before, goneAt: c.Now, isByCapmgr: isByCapmgr})
+		j.losses = append(j.losses, &loss{pod: p, from: j.before, stoppedAt: c.Now, goneAt: c.Now, isByCapmgr: isByCapmgr})
 	}
 }
 
@@ -221,7 +221,7 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 	}
 	for _, m := range v.machines {
 		if !slices.Contains(bought, m.request) {
-			onlyHeld := j.IsDelayed || m.staysAnyway || m.request != nil || v.awaitsOthers(m, queue)
+			onlyHeld := j.IsDelayed || m.staysAnyway || m.request != nil || j.awaitsOthers(m, queue)
 			all = append(all, m.chargeFor(pays, isOfOthers, onlyHeld))
 		}
 	}
@@ -229,13 +229,18 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 }
 
 // awaitsOthers reports whether the free GPUs of a machine may be planned for a workload of another queue that is about to start.
-func (v *view) awaitsOthers(m *machine, queue string) bool {
-	free := float64(m.group.GPUs) - total(m.pods, gpusOf)
+func (j *Limits) awaitsOthers(m *machine, queue string) bool {
+	v, free := j.now, float64(m.group.GPUs)-total(m.pods, gpusOf)
+	wouldShare := func(p *pod) bool { return !v.isIn(p.queue, queue) && p.MilliGPU > 0 && gpusOf(p) <= free }
 	followsLeavingPod := func(p *pod) bool {
 		isInItsWay := func(old *pod) bool { return old.queue == p.queue && old.isBound() && old.isLeaving && old.MilliGPU > 0 }
-		return p.waits() && !v.isIn(p.queue, queue) && p.MilliGPU > 0 && gpusOf(p) <= free && slices.ContainsFunc(v.pods, isInItsWay)
+		return p.waits() && wouldShare(p) && slices.ContainsFunc(v.pods, isInItsWay)
 	}
-	return free > 0 && (v.completesPurchase(free, queue) || slices.ContainsFunc(v.pods, followsLeavingPod))
+	movesIn := func(l *loss) bool {
+		return wouldShare(l.pod) && (l.machine == nil || l.machine.ID != m.ID) && l.isMoving(v)
+	}
+	return free > 0 && (v.completesPurchase(free, queue) || slices.ContainsFunc(v.pods, followsLeavingPod) ||
+		slices.ContainsFunc(j.losses, movesIn))
 }
 
 // completesPurchase reports whether some free GPUs are what a workload outside a queue needs besides the nodes bought for it.
