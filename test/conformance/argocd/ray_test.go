@@ -54,7 +54,7 @@ spec:
   source: {repoURL: "file://%[2]s", targetRevision: main, path: %[1]s}
   destination: {server: "https://kubernetes.default.svc", namespace: research}
   ignoreDifferences: [{group: ray.io, kind: RayCluster, jqPathExpressions: [%[4]s]}]
-  syncPolicy: {automated: {prune: true, selfHeal: true}, syncOptions: [%[5]s]}`
+  syncPolicy: {automated: {prune: true}, syncOptions: [%[5]s]}`
 
 // deployCluster commits NAME/cluster.yaml with an additional field, and syncs it.
 func (e *env) deployCluster(t *testing.T, name, field string, r recipe) {
@@ -62,11 +62,14 @@ func (e *env) deployCluster(t *testing.T, name, field string, r recipe) {
 	e.deploy(t, name, fmt.Sprintf(clusterManifest, name, field), r)
 }
 
+// deploy turns on self-healing only after the first sync. On a busy machine, Argo CD may otherwise sync again before its cache has the new
+// object. With RespectIgnoreDifferences, a second sync takes the defaults of the CRD for fields from Git, and the Application never recovers.
 func (e *env) deploy(t *testing.T, name, manifest string, r recipe) {
 	t.Helper()
 	e.commit(t, fmt.Sprintf("mkdir %[1]s; echo '%[2]s' >%[1]s/cluster.yaml", name, manifest))
 	check(t, e.ApplyText(t.Context(), fmt.Sprintf(applicationManifest, name, e.Home, r.compareOptions, r.ignoredFields, r.syncOptions)))
 	e.awaitSynced(t, name)
+	e.Run(t, "kubectl -n argocd patch application "+name+` --type merge -p '{"spec": {"syncPolicy": {"automated": {"selfHeal": true}}}}'`)
 }
 
 func (e *env) createQueue(t *testing.T, name string) {
