@@ -36,13 +36,24 @@ func (s *Starts) isCovered(queue, group string, more amount, exceeded []Exceeded
 	})
 }
 
-// startsOnCredit reports whether a credit pays for an arrival on an existing or booting node.
+// startsOnCredit reports whether a credit pays for an arrival on an existing or booting node. Each queue whose limit it exceeds has its own
+// reckoning, because a parent saves nothing if one of its children only leaves a node to another.
 func (s *Starts) startsOnCredit(a placement.Arrival) bool {
-	queue, credits := s.queueOf(a), s.evictionCredit(a)
+	var inherited []credit
 	if a.Gang != nil && !s.splitsRollout(a) {
-		credits = append(credits, s.creditsOf(a.Gang, s.decision.Loss(a.Gang), a.Pod, s.snapshot.NodeGroup(a.Node.Group))...)
+		inherited = s.creditsOf(a.Gang, s.decision.Loss(a.Gang), a.Pod, s.snapshot.NodeGroup(a.Node.Group))
 	}
-	return len(credits) > 0 && s.isCovered(queue, a.Node.Group, s.increase(a, queue, false), s.exceeded(a, a.Node.IsVacant()), credits)
+	isUncovered := func(payer string, exceeded ...Exceeded) bool {
+		credits := append(s.evictionCredit(a, payer), inherited...)
+		return len(credits) == 0 || !s.isCovered(s.queueOf(a), a.Node.Group, s.increase(a, payer, false), exceeded, credits)
+	}
+	if isUncovered(s.queueOf(a)) { // It has no credit, or none for this node group.
+		return false
+	}
+	exceeded := s.exceeded(a, a.Node.IsVacant())
+	return !slices.ContainsFunc(exceeded, func(e Exceeded) bool {
+		return isUncovered(e.Queue, slices.DeleteFunc(slices.Clone(exceeded), func(other Exceeded) bool { return other.Queue != e.Queue })...)
+	})
 }
 
 // BuysOnCredit reports whether a credit pays for a new node for a pod, as far as the limits are not firm.
@@ -105,10 +116,10 @@ func (s *Starts) creditsOf(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, 
 	return append(credits, own)
 }
 
-// evictionCredit returns what this decision has saved the queue of a pod that is moved, or that preempts work of that queue.
-func (s *Starts) evictionCredit(a placement.Arrival) (credits []credit) {
+// evictionCredit returns what this decision has saved a queue that pays for a pod, if the pod is moved or preempts work of its own queue.
+func (s *Starts) evictionCredit(a placement.Arrival, payer string) (credits []credit) {
 	add := func(group string) {
-		credits = append(credits, credit{amount{}.plus(s.used(s.queueOf(a)).growth.seenFrom(a.Node.Group), -1), []string{group}})
+		credits = append(credits, credit{amount{}.plus(s.used(payer).growth.seenFrom(a.Node.Group), -1), []string{group}})
 	}
 	if from := s.snapshot.Node(a.Pod.Node); from != nil && !s.isSuperseded(gangOf(s.snapshot, a.Pod)) {
 		add(from.Group)
