@@ -124,7 +124,7 @@ func (s *Starts) evictionCredit(a placement.Arrival, payer string) (credits []cr
 	if from := s.snapshot.Node(a.Pod.Node); from != nil && !s.isSuperseded(gangOf(s.snapshot, a.Pod)) {
 		add(from.Group)
 	}
-	if s.evictsOwnWork(a, func(g *snapshot.Gang) bool { return g.End == nil && !s.isSuperseded(g) }) {
+	if s.evictsOwnWork(a, func(g *snapshot.Gang) bool { return g.End == nil && !g.Deleted && !s.isSuperseded(g) }) {
 		add(a.Node.Group)
 	}
 	return credits
