@@ -27,10 +27,13 @@ func (s *Starts) isCovered(queue, group string, more amount, exceeded []Exceeded
 		// Nodes cannot be divided, so a successor may always have one if it is like its predecessor's and costs no more.
 		isAsBefore := slices.Contains(c.groups, group) && covers(MaxHourlyCost)
 		isUncovered := func(e Exceeded) bool {
-			if e.AllowsNothing() {
+			switch {
+			case e.Kind.Unit() == Nodes:
+				return !covers(e.Kind) && !isAsBefore
+			case e.AllowsNothing():
 				return !covers(MaxHourlyCost)
 			}
-			return !covers(e.Kind) && (e.Kind.Unit() != Nodes || !isAsBefore)
+			return !covers(e.Kind)
 		}
 		return (isAsBefore || s.mayUse(queue, group)) && !slices.ContainsFunc(exceeded, isUncovered)
 	})
