@@ -183,17 +183,18 @@ func (j *Limits) checkCluster(steps []*step) {
 	}
 }
 
-// checkScaling checks one scaling limit of a queue. Steps that happen together have no order, so the exempt ones are taken to come last.
+// checkScaling checks one scaling limit of a queue. What happens together has no order, so exempt steps and pods are taken to come last.
 func (j *Limits) checkScaling(l limit, s *step, all []*step) {
 	if l.sum(j.charges(l.queue, all, nil)) <= l.most+rounding || j.isExempt(l, s) {
 		return
 	}
 	counted := only(all, func(other *step) bool { return j.now.isIn(other.queue, l.queue) && !j.isExempt(l, other) })
-	var replaced []*pod
+	var leftOut []*pod
 	for _, other := range counted {
-		replaced = slices.Concat(replaced, j.predecessors(other), j.leftBehind(other))
+		exempt := only(other.pods, func(p *pod) bool { return p.machine != nil && p.machine.staysAnyway })
+		leftOut = slices.Concat(leftOut, exempt, j.predecessors(other), j.leftBehind(other))
 	}
-	if used := l.sum(j.charges(l.queue, counted, replaced)); used > l.most+rounding {
+	if used := l.sum(j.charges(l.queue, counted, leftOut)); used > l.most+rounding {
 		j.exceeded(s, l.describe(used))
 	}
 }
