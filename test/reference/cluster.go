@@ -147,6 +147,9 @@ func (j *Judge) read() (*cluster, error) {
 		g.isFragile = c.activityOf(g.name).IsFragile
 		for _, r := range g.roles {
 			r.adjustSize()
+			if g.kind == "RayJob" && g.isFragile && len(g.running()) == 0 { // It runs again only with as many workers as it had.
+				r.minimum = max(r.minimum, min(r.desired, c.history.mostPods[r.key()]))
+			}
 			c.addAbsentPods(r)
 		}
 	}

@@ -24,6 +24,8 @@ type history struct {
 	startedWith map[string]int
 	// lowestMinimum has the lowest minimum of each role during the current run. capmgr does not raise the minimum of a running gang.
 	lowestMinimum map[string]int
+	// mostPods has the most pods that each role has had at a time.
+	mostPods map[string]int
 	// held has the gangs for which the previous plan held capacity that they could not use yet.
 	held map[string]bool
 	// reservations has the latest reservation of each gang that still waits for it.
@@ -57,7 +59,7 @@ func (j *Judge) past() *history {
 			hasLostPods: map[string]bool{}, held: map[string]bool{}, reservations: map[string]plan.Reservation{},
 			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
 			succeeded: map[types.UID]*corev1.Pod{}, lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
-			startedWith: map[string]int{}, lowestMinimum: map[string]int{},
+			startedWith: map[string]int{}, lowestMinimum: map[string]int{}, mostPods: map[string]int{},
 		}
 	}
 	return j.history
@@ -78,6 +80,7 @@ func (h *history) noteMinimums(gangs []*gang) {
 				delete(h.lowestMinimum, r.key())
 			}
 			h.lowestMinimum[r.key()] = h.lowestMinimumOf(r)
+			h.mostPods[r.key()] = max(h.mostPods[r.key()], len(r.running))
 		}
 	}
 }
