@@ -61,18 +61,22 @@ func (w *world) isAdoptedService(name string) bool {
 }
 
 // leastGPUsAfterPurchase returns the thousandths of GPUs that a gang must be allowed to use if nodes are bought for it. That is its minimum,
-// unless it is a service or was started by kube-scheduler, and is working without that minimum. It may then grow by one worker.
+// unless it is a service or was started by kube-scheduler, and is working without that minimum. It may then grow by one worker, or
+// get one back that it has lost.
 func (w *world) leastGPUsAfterPurchase(g *gang) int64 {
 	var used, worker int64
 	worksInPart := slices.Contains(w.boundByOthers, g.uid)
 	for _, p := range w.pods.list() {
-		isRunning := p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p)
-		if isRunning && gangNameOf(p) == g.name {
-			used, worker = used+gpusOf(p), max(worker, gpusOf(p))
+		if gangNameOf(p) != g.name {
+			continue
+		}
+		worker = max(worker, gpusOf(p))
+		if isRunning := p.Spec.NodeName != "" && p.DeletionTimestamp == nil && !terminated(p); isRunning && gpusOf(p) > 0 {
+			used += gpusOf(p)
 			worksInPart = worksInPart || p.Labels["priorityClassName"] == "inference"
 		}
 	}
-	if !worksInPart || used == 0 {
+	if !worksInPart {
 		return g.gpus
 	}
 	return min(g.gpus, used+worker)
