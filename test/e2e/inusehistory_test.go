@@ -38,8 +38,8 @@ type clusterHistory struct {
 
 type claimRecord struct {
 	nodeKind
-	pool, node        string
-	isDeleted, isGone bool
+	pool, node string
+	isGone     bool
 }
 
 type nodeKind struct{ buyer, instanceType, image string }
@@ -79,7 +79,7 @@ func (h *clusterHistory) record(object any, isGone bool) {
 	case *corev1.Node:
 		h.allocatable[o.Name] = o.Status.Allocatable
 	case *unstructured.Unstructured:
-		claim := claimRecord{pool: o.GetLabels()[karpenterPoolLabel], isDeleted: isGone || o.GetDeletionTimestamp() != nil, isGone: isGone}
+		claim := claimRecord{pool: o.GetLabels()[karpenterPoolLabel], isGone: isGone}
 		claim.nodeKind = nodeKind{"Karpenter", o.GetLabels()[corev1.LabelInstanceTypeStable], o.GetLabels()[imageLabel]}
 		claim.node, _, _ = unstructured.NestedString(o.Object, "status", "nodeName")
 		if o.GetLabels()[v1alpha1.LaunchedLabel] != "" {

@@ -109,7 +109,7 @@ func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]s
 	}
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, dearType, "first"})
 
-	replicas := c.history.followReplicas(service.Name)
+	replicas := c.history.followReplicas(service.Name, func() ([]string, error) { return c.usableModelNodes(t.Context()) })
 	c.setModelPool(t, "first", dearType+", "+cheapType)
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "first"})
 	c.setModelPool(t, "second", dearType+", "+cheapType)
@@ -118,11 +118,12 @@ func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]s
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "second"})
 	c.waitForModelNodes(t, serviceReplicas+1)
 	c.history.stopFollowing()
+	failOn(t, replicas.err)
 
 	t.Logf("the service had at least %d replicas, which were moved %d times", replicas.fewest, replicas.moves)
 	c.fewestReplicas = append(c.fewestReplicas, replicas.fewest)
 	if buyer == "capmgr" && (replicas.fewest < serviceReplicas-1 || replicas.moves != 2*serviceReplicas+1 || len(replicas.stranded) > 0) {
-		t.Errorf("want one move at a time, no needless one, and none before the new node is ready: %+v", *replicas)
+		t.Errorf("want one move at a time, no needless one, and none before the new node is ready; %v had no node to go to", replicas.stranded)
 	}
 	c.finish(t, service, training)
 	c.removeNodes(t, func(node string) bool { return c.history.claimOf(node).pool == modelPool })
