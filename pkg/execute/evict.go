@@ -21,6 +21,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/util/clock"
 	"github.com/capmgr/capmgr/pkg/util/guard"
+	"github.com/capmgr/capmgr/pkg/workload/ray/gcs"
 )
 
 const (
@@ -116,12 +117,15 @@ func (e *evictor) restorePreemptions(
 }
 
 // stop drains the Ray workers, suspends the owner, and evicts the pods. It evicts them even if the other parts fail, because a workload
-// could otherwise keep its GPUs by making them fail. It returns the same results as evictAll.
+// could otherwise keep its GPUs by making them fail. Only a worker that was chosen for being idle stays unless Ray confirms that it is. It
+// returns the same results as evictAll.
 func (e *evictor) stop(ctx context.Context, s stop) (failed []types.UID, retry time.Duration) {
 	name, done := "stop "+s.gang().String(), func() {}
+	var busy []types.UID
 	guard.Do(name, func() {
 		done = e.store.keepStop(ctx, s)
-		_, _ = e.drainer.drain(ctx, s) // It fails only if ctx is done.
+		drained, _ := e.drainer.drain(ctx, s) // It fails only if ctx is done.
+		busy = s.workersOtherThan(drained)
 	})
 	defer guard.Do(name, done)
 	if ctx.Err() != nil {
@@ -129,6 +133,10 @@ func (e *evictor) stop(ctx context.Context, s stop) (failed []types.UID, retry t
 	}
 	isSuspended := s.Suspension != nil && e.suspend(ctx, *s.Suspension)
 	switch {
+	case len(busy) > 0:
+		// The next plan would be the same until the report that called the workers idle has expired.
+		failed, retry = e.evictAll(ctx, s.evictionsWithout(busy), s.Began)
+		return append(failed, busy...), max(retry, gcs.FreshWithin)
 	case len(s.Evictions) > 0:
 		return e.evictAll(ctx, s.Evictions, s.Began)
 	case !isSuspended:

@@ -62,6 +62,25 @@ func (s stop) pods() (uids []types.UID) {
 	return uids
 }
 
+// workersOtherThan returns the UIDs of the workers that the stop should have drained, but that are not among the given ones.
+func (s stop) workersOtherThan(drained []plan.RemovedWorker) (uids []types.UID) {
+	for _, w := range s.drainOrder().workers {
+		if !slices.Contains(drained, w) {
+			uids = append(uids, types.UID(w.UID))
+		}
+	}
+	return uids
+}
+
+// evictionsWithout returns a copy of the evictions that spares some pods.
+func (s stop) evictionsWithout(spared []types.UID) []plan.Evict {
+	evictions := slices.Clone(s.Evictions)
+	for k, e := range evictions {
+		evictions[k].Pods = slices.DeleteFunc(slices.Clone(e.Pods), func(p plan.PodRef) bool { return slices.Contains(spared, types.UID(p.UID)) })
+	}
+	return evictions
+}
+
 // renderedFor returns a copy whose reasons have only the names that a reader may see. A saved text no longer knows which of its parts are names.
 func (s stop) renderedFor(reader *plan.Reader) stop {
 	if s.Resize != nil {

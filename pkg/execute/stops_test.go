@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -275,4 +276,28 @@ func TestKeptWorkerIsNoPreemption(t *testing.T) {
 			t.Errorf("after %s, the preemptions are %v", time.Since(s.began), got)
 		}
 	})
+}
+
+func TestEvictionOfIdleWorker(t *testing.T) {
+	for name, hasBecomeBusy := range map[string]bool{"Ray agrees": false, "Ray refuses": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s, a := newStopEnv(t, 30), removedWorker("a", plan.DrainIdle)
+				s.refusesIdleDrains = hasBecomeBusy
+				s.lead(t, plan.Evict{
+					Gang: owner, Pods: []plan.PodRef{a.PodRef}, Beneficiary: snapshot.ObjectRef{Kind: "Pod", Namespace: "ml", Name: "model"},
+					Drained: []plan.RemovedWorker{a}, Cluster: owner, Deadline: s.began.Add(30 * time.Second),
+				})
+				s.Wait()
+				isEvicted := slices.ContainsFunc(s.timeline, func(line string) bool { return strings.Contains(line, "evict") })
+				if isEvicted == hasBecomeBusy {
+					t.Errorf("the worker was evicted: got %t, want %t", isEvicted, !hasBecomeBusy)
+				}
+				got := s.Cache.SavedState(time.Now()).Preemptions
+				if hasBecomeBusy && (len(got) > 0 || time.Since(s.began) < gcs.FreshWithin) {
+					t.Errorf("after %s, the preemptions are %v", time.Since(s.began), got)
+				}
+			})
+		})
+	}
 }

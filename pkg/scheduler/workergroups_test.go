@@ -358,3 +358,41 @@ func TestPreemptedWorkersOfRayAutoscaler(t *testing.T) {
 		})
 	}
 }
+
+// A worker may have been given work since Ray called it idle. A RayJob must therefore get its safety net, or Ray must be able to refuse.
+func TestPreemptedWorkerOfRayJob(t *testing.T) {
+	for name, tt := range map[string]struct {
+		idleSince time.Time
+		drain     plan.Drain
+		guesses   int
+	}{
+		"busy": {drain: plan.DrainPreempt, guesses: 1},
+		"idle": {idleSince: noon.Add(-time.Second), drain: plan.DrainIdle},
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newTestCluster(t)
+			c.addQueue("q", "", unlimited, unlimited)
+			c.addNodes(2, 1)
+			g := c.addRayCluster("job", "q", 50, 1, 2, 2, 0, 1)
+			g.Kind, g.Ray.Status = "RayJob", &snapshot.RayStatus{Fresh: true}
+			g.ID = g.Ref().GangID()
+			g.Groups[0].Template.Gang = g.ID
+			g.Ray.ReplicasOwner, g.Groups[0].Workers.MaxReplicas = snapshot.ReplicasOwnerRay, 2
+			for _, p := range g.Members {
+				p.Gang, p.RayNode = g.ID, &snapshot.RayNode{ID: p.Name, IdleSince: tt.idleSince}
+			}
+			c.addGang("new", "q", 75, 1, 1)
+			decided := c.decide()
+			var drained []plan.RemovedWorker
+			for _, step := range decided.Steps {
+				if s, ok := step.(plan.Evict); ok {
+					drained = append(drained, s.Drained...)
+				}
+			}
+			if len(drained) != 1 || drained[0].Drain != tt.drain || len(decided.Guesses) != tt.guesses {
+				t.Errorf("got the drains %+v and the guesses %v, want one drain of the kind %q and %d guesses",
+					drained, decided.Guesses, tt.drain, tt.guesses)
+			}
+		})
+	}
+}

@@ -22,13 +22,27 @@ func (wr *writer) writeGuesses() {
 			continue
 		}
 		g := wr.snapshot.Gang(job.GangID())
+		if !g.RunsRayJob() || g.Finishing {
+			continue
+		}
 		kind := wr.guessIn(step, g)
-		if kind == "" || !g.RunsRayJob() || g.Finishing {
+		if kind == "" {
+			letRayRefuse(step, g)
 			continue
 		}
 		guess := plan.Guess{Job: job, Kind: kind, NeedsNet: g.Ray.Net.IsAvailable() && !g.Ray.Net.Covers(kind)}
 		if !slices.Contains(wr.plan.Guesses, guess) {
 			wr.plan.Guesses = append(wr.plan.Guesses, guess)
+		}
+	}
+}
+
+// letRayRefuse makes the eviction of a running job's idle workers depend on Ray's consent, as their removal by a resize does. The report that
+// calls them idle is some seconds old, and the job has no safety net for work that has begun since then.
+func letRayRefuse(step plan.Step, g *snapshot.Gang) {
+	if e, ok := step.(plan.Evict); ok && !e.Whole && !g.Ray.NeedsAllPodsToStart {
+		for k := range e.Drained {
+			e.Drained[k].Drain = plan.DrainIdle
 		}
 	}
 }

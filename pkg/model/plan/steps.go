@@ -127,7 +127,8 @@ type Evict struct {
 	// SparesRetries is true if the gang could not start, and the controller of its pods must not count the eviction as a failure.
 	SparesRetries bool `json:"sparesRetries,omitempty"`
 
-	// Drained lists the Ray workers that are drained before any of the pods is evicted, until Deadline at the latest.
+	// Drained lists the Ray workers that are drained before any of the pods is evicted, until Deadline at the latest. A worker stays if Ray
+	// refuses its drain.
 	Drained []RemovedWorker `json:"drained,omitempty"`
 	// Cluster is the RayCluster of the workers in Drained.
 	Cluster  snapshot.ObjectRef `json:"cluster,omitzero"`

@@ -32,7 +32,7 @@ const (
 	DrainPreempt Drain = "preempt"
 )
 
-// RemovedWorker is a pod that a ResizeWorkerGroup deletes.
+// RemovedWorker is a Ray worker that a step deletes.
 type RemovedWorker struct {
 	PodRef
 
@@ -51,7 +51,7 @@ func DrainOf(s *snapshot.Snapshot, g *snapshot.Gang, pods []*snapshot.Pod, urgen
 	var workers []RemovedWorker
 	for _, p := range pods {
 		if g.NeedsDrain(p) {
-			workers = append(workers, RemovedWorker{PodRef: RefOfPod(p), Bound: true, RayNode: p.RayNode.ID, Drain: DrainPreempt})
+			workers = append(workers, RemovedWorker{PodRef: RefOfPod(p), Bound: true, Replica: p.Replica, RayNode: p.RayNode.ID, Drain: DrainPreempt})
 		}
 	}
 	if len(workers) == 0 {
