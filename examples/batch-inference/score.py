@@ -24,7 +24,7 @@ class Model:
 def score(model: type, source: str, output: str, batch_size: int = 256) -> None:
     """Apply a model to all rows."""
     rows = ray.data.read_parquet(source).repartition(target_num_rows_per_block=batch_size)
-    # A pool with a range of sizes starts on one GPU, and makes Ray's autoscaler ask for more.
+    # A pool with a range of sizes starts on one GPU, and makes Ray's autoscaler ask for more. Ray 2.52 may stay on one.
     pool = ray.data.ActorPoolStrategy(min_size=1, max_size=MAX_GPUS)
     scores = rows.map_batches(model, num_gpus=1, batch_size=batch_size, compute=pool)
     # This deletes everything in the output folder. By default, Ray Data would append to the rows of an earlier attempt.

@@ -24,13 +24,20 @@ func TestEnginesSurvive(t *testing.T) {
 	}, onBothRays...)
 }
 
-// TestBatchExample suspends the example after it has written some rows. Its second run grows, and loses a worker.
+// TestBatchExample suspends the example after it has written some rows. With the current Ray, its second run grows, and loses
+// a worker.
 func TestBatchExample(t *testing.T) {
 	play(t, func(t *testing.T, s stage) {
 		job := s.batchExample(t)
 		must(t, s.Client.Create(t.Context(), job))
 		s.awaitJob(t, job, "the first rows", func() bool { return s.files("output/*") != nil })
 		s.disturb(t)()
+		// The oldest Ray Data adds an actor only if its cluster seems to have a free GPU, so it asks for another worker only by chance.
+		if s.ray == oldest {
+			s.awaitWork(t, job, 2)
+			s.finishOn(t, job, job.Status.RayClusterName)
+			return
+		}
 		s.addFreeGPU(t, "second")
 		s.awaitWork(t, job, 3)
 		cluster := job.Status.RayClusterName
