@@ -7,9 +7,11 @@ import (
 	"strings"
 	"time"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 const (
@@ -129,9 +131,17 @@ func (j *Guarantees) CheckHeadline(h Headline) {
 }
 
 // namesUnreadyWorkload reports whether a headline is about a workload that has had nodes without working. capmgr sees its errors and events,
-// and may know within minutes that it will not start.
+// and may know within minutes that it will not start. Ready workers do no work without their head.
 func (j *Guarantees) namesUnreadyWorkload(h Headline) bool {
-	return slices.ContainsFunc(j.workloads, func(w *workload) bool { return w.stalled > 0 && strings.Contains(h.Text, w.GetName()+" ") })
+	return slices.ContainsFunc(j.workloads, func(w *workload) bool {
+		return (w.stalled > 0 || w.lacksReadyHead()) && strings.Contains(h.Text, w.GetName()+" ")
+	})
+}
+
+// lacksReadyHead reports whether a Ray workload has a head, or two during an upgrade, and none is ready.
+func (w *workload) lacksReadyHead() bool {
+	heads := only(w.pods, func(p *pod) bool { return p.Labels[ray.NodeTypeLabel] == string(rayv1.HeadNode) })
+	return len(heads) > 0 && !slices.ContainsFunc(heads, (*pod).isReady)
 }
 
 // namesExpensiveNode reports whether a headline is about a node whose pods could have their GPUs for clearly less.
