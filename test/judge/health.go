@@ -63,7 +63,7 @@ func (j *Guarantees) noteFaults() {
 		h.faultAt = v.Now
 	}
 	lacksNodes := func(w *workload) bool {
-		return w.missing() > 0 && !w.hasEnded() && w.status.Reason != "WaitingForQuota"
+		return w.missing() > 0 && !w.hasEnded() && !w.isAtLimit()
 	}
 	needsNodes := j.since(j.money.failedAt) < lasting || slices.ContainsFunc(j.workloads, lacksNodes)
 	j.track(&h.starvedSince, !j.money.failingSince.IsZero() && needsNodes)

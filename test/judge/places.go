@@ -81,8 +81,8 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 func (w *workload) awaitsMoreThanItHad() bool {
 	job, isJob := w.Object.(*rayv1.RayJob)
 	isAtBudget := w.status.Reason == "BudgetExceeded"
-	isAtLimit := isAtBudget || w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
-	if !isJob || !isAtLimit || ptr.Deref(job.Status.Failed, 0) == 0 {
+	isHeldBack := isAtBudget || w.isAtLimit()
+	if !isJob || !isHeldBack || ptr.Deref(job.Status.Failed, 0) == 0 {
 		return false
 	}
 	needed := workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas })

@@ -102,6 +102,11 @@ func workerGPUs(spec *rayv1.RayClusterSpec, replicas func(*rayv1.WorkerGroupSpec
 // missing returns the GPUs of its minimum that the workload does not hold.
 func (w *workload) missing() float64 { return w.minimum() - total(only(w.pods, (*pod).runs), gpusOf) }
 
+// isAtLimit reports whether the status of a workload says that it waits at a quota, or at a limit on GPUs or nodes.
+func (w *workload) isAtLimit() bool {
+	return w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
+}
+
 func (w *workload) hasEnded() bool {
 	job, isJob := w.Object.(*rayv1.RayJob)
 	return isJob && rayv1.IsJobDeploymentTerminal(job.Status.JobDeploymentStatus)
