@@ -161,9 +161,17 @@ func (j *Guarantees) lastingFault(h Headline) string {
 			return fmt.Sprintf("%s has not been ready for %s", name, formatDuration(j.since(w.stalledSince)))
 		case w.stalled > 0 && w.status.Reason == "BackingOff":
 			return name + " has failed to start, and pauses before its next attempt"
-		case j.since(w.ignoredSince) > lasting:
+		case j.since(w.ignoredSince) > lasting && !j.hasNodesOnTheWay(w):
 			return fmt.Sprintf("%s has waited for %s, and no other work is in its way", name, formatDuration(j.since(w.ignoredSince)))
 		}
 	}
 	return ""
+}
+
+// hasNodesOnTheWay reports whether an instance has just been launched for a workload, and nothing suggests that it will fail. Whatever kept
+// the workload waiting is then over.
+func (j *Guarantees) hasNodesOnTheWay(w *workload) bool {
+	return j.money.failingSince.IsZero() && slices.ContainsFunc(j.now.machines, func(m *machine) bool {
+		return m.request != nil && m.request.workload == w.GetUID() && j.since(m.Launched) <= returnTime/2
+	})
 }
