@@ -66,7 +66,7 @@ type renewal struct {
 	leavesSpot bool
 	// consolidated is nil unless the renewal buys nothing. It then has the work that the settings for consolidation allow to move.
 	consolidated []*preempt.Victim
-	// hasBegun is true if successors have recently been bought.
+	// hasBegun is true if successors have recently been bought, or if a service has begun to move to cheaper nodes that were free.
 	hasBegun bool
 
 	// parts has what has to move, and emptied the nodes that are empty afterwards.

@@ -23,13 +23,32 @@ func (rn *renewer) candidates() (all []*renewal) {
 		first := int(rn.now.Unix()/60) * maxRenewalTrials % len(all)
 		all = slices.Concat(all[first:], all[:first])
 	}
+	moving := rn.movingServices()
+	movesNext := func(p *snapshot.Pod) bool { return rn.gangs[p.Gang] != nil && moving[serviceOf(rn.gangs[p.Gang])] }
 	for _, r := range all {
 		earlier := rn.snapshot.Renewals[r.node.Name]
-		r.hasBegun = earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.givenUpAt(r, earlier)))
+		hasBought := earlier.IsOpen || (len(earlier.Successors) > 0 && !rn.hasPassed(rn.givenUpAt(r, earlier)))
+		r.hasBegun = hasBought || (r.saving > 0 && slices.ContainsFunc(r.node.Pods, movesNext))
 	}
 	all = append(rn.sparableNodes(), all...)
 	slices.SortStableFunc(all, func(a, b *renewal) int { return rn.rank(a) - rn.rank(b) })
 	return all
+}
+
+// movingServices returns the services that are moving a replica, or may still be loading the model for it.
+func (rn *renewer) movingServices() map[string]bool {
+	if len(rn.snapshot.Relocations) == 0 && len(rn.snapshot.MovedPods) == 0 {
+		return nil
+	}
+	moving := map[string]bool{}
+	isLoading := func(p *snapshot.Pod) bool { return !rn.hasPassed(rn.snapshot.MovedPods[p.UID].Add(longestLoad)) }
+	for _, g := range rn.ordered {
+		isOwn := func(r *snapshot.Relocation) bool { return belongsTo(g, r) }
+		if g.StaysUp && (slices.ContainsFunc(rn.snapshot.Relocations, isOwn) || slices.ContainsFunc(g.Members, isLoading)) {
+			moving[serviceOf(g)] = true
+		}
+	}
+	return moving
 }
 
 // rank puts the renewals first that are under way, and those last that only save money.
