@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
 
 // This file weighs a move against what it gains.
@@ -67,7 +68,7 @@ func (rn *renewer) paysOff(r *renewal, saving, overlap snapshot.Dollars) bool {
 	}
 	cost, remaining := inDollars(overlap), time.Duration(0)
 	onNode := rates{node: r.node.Allocatable, hourly: inDollars(r.group.PriceIn(r.node.Zone))}
-	for _, v := range r.parts {
+	for _, v := range stakesOf(r.parts) {
 		largest := slices.MaxFunc(v.Pods, func(a, b *snapshot.Pod) int { return a.Request.Compare(b.Request) })
 		remaining = max(remaining, gang.Remaining(v.Gang.Gang, largest, rn.now))
 		cost += onNode.of(v.AtStake.Dominant().Only(v.AtStake), rn.preemption.TimeLostByMove(v))
@@ -76,6 +77,19 @@ func (rn *renewer) paysOff(r *renewal, saving, overlap snapshot.Dollars) bool {
 		cost *= savingMargin
 	}
 	return inDollars(saving)*remaining.Hours() > cost
+}
+
+// stakesOf returns the work that the move of some parts may destroy. If capmgr can only guess that a job survives, that is the whole job,
+// because nobody waits for the saving, and a wrong guess makes the job run again.
+func stakesOf(parts []*preempt.Victim) (stakes []*preempt.Victim) {
+	for _, v := range parts {
+		g := v.Gang
+		if g.MayFailWithoutWorker() && slices.ContainsFunc(v.Pods, g.MayBeBusy) {
+			stakes, v = slices.DeleteFunc(stakes, func(o *preempt.Victim) bool { return o.Gang == g }), preempt.WholeOf(g)
+		}
+		stakes = append(stakes, v)
+	}
+	return stakes
 }
 
 // obstacleOfPrice compares the nodes that a trial has found with the present ones, and corrects the estimated saving.

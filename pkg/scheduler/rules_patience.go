@@ -84,5 +84,6 @@ func (ru *rules) mayMoveLater(item *queue.Item) bool {
 	case g.NonPreemptible || g.FailsIfStopped():
 		return false
 	}
-	return g.ResilienceOf(p.Group, item.Unit != nil) == gang.Replaceable || ru.resumesAfterMove(g, p)
+	isReplaceable := g.ResilienceOf(p.Group, item.Unit != nil) == gang.Replaceable && !g.MayFailWithoutWorker()
+	return isReplaceable || ru.resumesAfterMove(g, p)
 }

@@ -37,6 +37,13 @@ func (g *Gang) AllowsGuesses() bool {
 	return g.Ray.Net.IsAvailable() || g.Ray.Program.ToleratesLoss || g.End != nil
 }
 
+// MayFailWithoutWorker reports whether the gang is a RayJob that is not known to survive the loss of a busy worker. It is known if the owner
+// says so, or if capmgr has already taken such a worker and the job has not had to run again.
+func (g *Gang) MayFailWithoutWorker() bool {
+	hasSurvived := g.Ray.Net.Guess == TakenWorker && !g.Ray.Net.IsUsed
+	return g.RunsRayJob() && !g.Ray.Program.ToleratesLoss && !hasSurvived
+}
+
 // MayBeBusy reports whether a member is not known to be an idle Ray node.
 func (g *Gang) MayBeBusy(p *Pod) bool { return !g.RayAnswers() || !p.IsIdleRayNode() }
 
