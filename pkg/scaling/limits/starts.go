@@ -137,8 +137,13 @@ func (s *Starts) increase(a placement.Arrival, queue string, isAlone bool) amoun
 // that were bought for the gang, or the work that was stopped for it.
 func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	g := a.Gang
-	isMovedHere := func(r *snapshot.Relocation) bool { return isMoved(g, r) && s.staysWithin(a, r.Destinations) }
-	if slices.ContainsFunc(s.snapshot.Relocations, isMovedHere) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
+	var destinations []snapshot.Place
+	for _, r := range s.snapshot.Relocations {
+		if isMoved(g, r) {
+			destinations = append(destinations, r.Destinations...)
+		}
+	}
+	if s.staysWithin(a, destinations) && (isOfMinimum(a) || s.isFirstUnitOnNode(a)) {
 		return true
 	}
 	if !s.decision.IsExempt(g, firstPod(a), SecondCheck) {
@@ -157,15 +162,34 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 // some pods could use up the room within a limit elsewhere, and the rest exceed it here.
 func (s *Starts) staysWithin(a placement.Arrival, places []snapshot.Place) bool {
 	isAllowed := func(n *snapshot.Node) bool {
-		return slices.ContainsFunc(places, func(at snapshot.Place) bool {
-			return at.Node.Name == n.Name || (at.Node.Instance != "" && at.Node.Instance == n.InstanceID)
-		})
+		return slices.ContainsFunc(places, func(at snapshot.Place) bool { return isOn(at, n) })
 	}
-	if !isAllowed(a.Node.Node) {
+	if !isAllowed(a.Node.Node) || !s.hasPlaceLeft(a, places) {
 		return false
 	}
 	elsewhere := slices.DeleteFunc(s.placedLike(a.Pod, a.Gang), func(c snapshot.PlannedChange) bool { return isAllowed(c.Node) })
 	return s.addedBy(elsewhere, a.Gang) == amount{}
+}
+
+// hasPlaceLeft reports whether a node gets no more pods of a subgroup than it has places for. Each further pod would raise the queue's share
+// of the node's price.
+func (s *Starts) hasPlaceLeft(a placement.Arrival, places []snapshot.Place) bool {
+	left := 0
+	for _, at := range places {
+		if at.Subgroup == a.Pod.Group && isOn(at, a.Node.Node) {
+			left++
+		}
+	}
+	for _, c := range s.placedLike(a.Pod, a.Gang) {
+		if c.Pod.Group == a.Pod.Group && c.Node == a.Node.Node {
+			left--
+		}
+	}
+	return left > 0
+}
+
+func isOn(at snapshot.Place, n *snapshot.Node) bool {
+	return at.Node.Name == n.Name || (at.Node.Instance != "" && at.Node.Instance == n.InstanceID)
 }
 
 func (s *Starts) isFirstUnitOnNode(a placement.Arrival) bool {
