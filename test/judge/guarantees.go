@@ -36,6 +36,8 @@ type Status struct {
 	Reason string
 	// IsPreempted is true if the status names a workload for which the gang was stopped.
 	IsPreempted bool
+	// Preempts is true if the status says that the gang, or the next pod of a running one, waits for a preemption.
+	Preempts bool
 }
 
 // Report passes the statuses that go with the next calls of Note and Check.
@@ -45,7 +47,7 @@ func (j *Guarantees) Report(statuses []Status) {
 	}
 	j.reported = map[types.UID]Status{}
 	for _, s := range statuses {
-		if gang := j.now.Object(s.Gang); gang != nil && (s.Reason != "Running" || s.IsPreempted) {
+		if gang := j.now.Object(s.Gang); gang != nil && (s.Reason != "Running" || s.IsPreempted || s.Preempts) {
 			j.reported[j.now.topOwner(gang).GetUID()] = s
 		}
 	}

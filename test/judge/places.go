@@ -36,7 +36,7 @@ type place struct {
 func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 	preempts := func(other *workload) bool {
 		keepsMinimum := w.missing() <= 0 // Elastic workers also give way to work of their own priority.
-		return other.status.Reason == "WaitingForPreemption" && (keepsMinimum || j.mayPreempt(other, w))
+		return other.status.Preempts && (keepsMinimum || j.mayPreempt(other, w))
 	}
 	if isByCapmgr && len(w.stopped) > 0 && slices.ContainsFunc(j.workloads, preempts) {
 		w.preemptedAt = j.now.Now
@@ -77,17 +77,16 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 }
 
 // awaitsMoreThanItHad reports whether the retry of a job that ran with some of its workers waits for room for all of them, or the
-// last attempt of a job on Spot nodes for the budget for on-demand ones.
+// last attempt of a job on Spot nodes for room for on-demand ones.
 func (w *workload) awaitsMoreThanItHad() bool {
 	job, isJob := w.Object.(*rayv1.RayJob)
-	isAtBudget := w.status.Reason == "BudgetExceeded"
-	isHeldBack := isAtBudget || w.isAtLimit()
+	isHeldBack := w.status.Reason == "BudgetExceeded" || w.isAtLimit()
 	if !isJob || !isHeldBack || ptr.Deref(job.Status.Failed, 0) == 0 {
 		return false
 	}
 	needed := workerGPUs(job.Spec.RayClusterSpec, func(g *rayv1.WorkerGroupSpec) *int32 { return g.Replicas })
 	isLastAttempt := ptr.Deref(job.Status.Failed, 0) >= ptr.Deref(job.Spec.BackoffLimit, 0)
-	return needed > w.place.had || isAtBudget && isLastAttempt && w.place.wasOnSpot
+	return needed > w.place.had || isLastAttempt && w.place.wasOnSpot
 }
 
 // placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.

@@ -93,7 +93,11 @@ func (s *scenario) applyJudged(p *plan.Plan) error {
 	}
 	var statuses []judge.Status
 	for _, st := range p.Statuses {
-		statuses = append(statuses, judge.Status{Gang: types.UID(st.Gang.UID), Reason: string(st.Reason), IsPreempted: st.PreemptedFor.String() != ""})
+		nextPodPreempts := st.Reason == plan.Running && strings.Contains(st.Message.String(), string(plan.WaitingForPreemption))
+		statuses = append(statuses, judge.Status{
+			Gang: types.UID(st.Gang.UID), Reason: string(st.Reason),
+			IsPreempted: st.PreemptedFor.String() != "", Preempts: st.Reason == plan.WaitingForPreemption || nextPodPreempts,
+		})
 	}
 	s.guarantees.Report(statuses)
 	apply := s.world.Apply
