@@ -59,7 +59,9 @@ var mishaps = map[string]func(*scenario, *corev1.Pod) error{
 func (s *scenario) failJobOf(p *corev1.Pod) error {
 	for _, j := range s.jobs {
 		if j.cluster != "" && j.cluster == p.Labels[ray.ClusterLabel] {
-			return s.failJob(j)
+			err := s.failJob(j)
+			j.cluster = "" // Its pods are still there, but a program that has ended cannot fail again.
+			return err
 		}
 	}
 	return nil
