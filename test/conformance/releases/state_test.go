@@ -2,6 +2,7 @@ package releases
 
 import (
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -246,7 +247,8 @@ func TestStateSince68d1ec3Counts(t *testing.T) {
 // reopen returns what a manager with an unchanged configuration saves after it has read a state.
 func reopen(saved memory.Memory) memory.Memory {
 	same := &v1alpha1.Config{DefaultQueue: saved.DefaultQueue}
-	for name := range saved.NodeTemplates {
+	// A node group that has never had a node has launches, but no template.
+	for _, name := range slices.Concat(slices.Collect(maps.Keys(saved.NodeTemplates)), slices.Collect(maps.Keys(saved.Launches))) {
 		same.NodeGroups = append(same.NodeGroups, v1alpha1.NodeGroup{Name: name})
 	}
 	return memory.Open(saved, same).Copy(saved.StoppedAt)
