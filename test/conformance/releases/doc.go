@@ -3,4 +3,4 @@
 package releases
 
 // Last is the tag or commit of the last release, from which the end-to-end tests upgrade.
-const Last = "ef7fb48f"
+const Last = "3cc66d10"
