@@ -1,0 +1,157 @@
+package choose
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A scaling limit may be used up by nodes that do not suit a gang, and on which work runs that the gang could evict. These nodes are then
+// exchanged in three steps. evictForRoom evicts the work, makeRoom terminates the nodes when they are empty, and the gang buys its own. In
+// the meantime, HoldRoom keeps the victims from coming back to their old nodes.
+
+// evictForRoom empties nodes that count against a limit.
+func (fi *Finder) evictForRoom(item *queue.Item, limit *limits.Exceeded) facts.Result {
+	g := item.Gang
+	// Whether a monthly budget allows a gang with a declared runtime is known only when the gang has its nodes.
+	if item.Request.MilliGPU == 0 || (g.ExpectedRuntime > 0 && len(fi.Budgets.Of(g.Queue)) > 0) {
+		return facts.Result{}
+	}
+	before := fi.Victims.Evicted
+	victims := fi.Preemption.Vacate(preemptorOf(item, placement.Search{}),
+		func(n *snapshot.Node) bool {
+			return (limit.Kind != limits.MaxNodesOfGroup || limit.ProviderLimit != "" || n.Group == limit.Group.Name) && fi.Market.MayGiveWay(n)
+		},
+		func(v *preempt.Victim) bool {
+			return limit.Queue == "" || slices.Contains(fi.Queues.Path(v.Gang.Queue), limit.Queue)
+		})
+	if victims = fi.neededForRoom(item, victims); len(victims) == 0 || fi.EvictsTooMany(before) {
+		return facts.Result{}
+	}
+	// If the emptied nodes suit the item after all, this is no exchange. The ordinary search then chooses among the victims of all nodes.
+	if fi.Place(item, placement.Search{UpTo: placement.Terminating}).Holds {
+		return facts.Result{}
+	}
+	fi.HoldRoom(item)
+	fi.recordEvictions(g, nil, victims, false)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
+}
+
+// neededForRoom returns the victims without which an item cannot buy its nodes, and takes back the eviction of the others. It returns nil
+// if all of them are not enough.
+func (fi *Finder) neededForRoom(item *queue.Item, victims []*preempt.Victim) []*preempt.Victim {
+	if len(victims) == 0 {
+		return nil
+	}
+	room, ok := fi.findRoom(item, victims)
+	if !ok {
+		return nil
+	}
+	isInTheWay := func(p *snapshot.Pod) bool {
+		n := fi.Snapshot.Node(p.Node)
+		return n != nil && (room.Freed[n.InstanceID] || room.Needed[n.Name])
+	}
+	for k, v := range slices.Backward(victims) {
+		others := slices.Delete(slices.Clone(victims), k, k+1)
+		if slices.ContainsFunc(others, func(o *preempt.Victim) bool { return o.Whole && o.Gang == v.Gang }) {
+			continue // These pods stop anyway.
+		}
+		checkpoint := fi.Journal.Checkpoint()
+		mayBeNeeded := len(room.Freed) == 0 || slices.ContainsFunc(v.Pods, isInTheWay) || fi.Nodes.DependsOnOthers(item.Pods...)
+		fi.Preemption.Spare(v)
+		if mayBeNeeded {
+			without, ok := fi.findRoom(item, others)
+			if !ok {
+				fi.Journal.Rollback(checkpoint)
+				continue
+			}
+			room = without
+		}
+		victims = others
+	}
+	if room.IsDoubtful && slices.ContainsFunc(victims, func(v *preempt.Victim) bool { return !v.Gang.IsAbandoned() }) {
+		return nil
+	}
+	return victims
+}
+
+// findRoom tries out whether an item could buy its nodes once the leaving pods are gone and empty nodes are terminated. It prefers the
+// nodes of the earlier victims, and changes nothing.
+func (fi *Finder) findRoom(item *queue.Item, victims []*preempt.Victim) (scaling.Room, bool) {
+	if fi.Market == nil || fi.IsTruncated() {
+		return scaling.Room{}, false
+	}
+	defer fi.Journal.Rollback(fi.Journal.Checkpoint())
+	used, rank := fi.UsedNodes(), map[string]int{}
+	for k, v := range victims {
+		for _, p := range v.Pods {
+			rank[p.Node] = k + 1
+		}
+	}
+	inUse := func(name string) bool { return used[name] }
+	vacated := fi.Market.VacatedNodes(inUse, func(p *snapshot.Pod) bool { return p.Terminating || fi.Victims.IsEvicted(p) })
+	slices.SortStableFunc(vacated, func(a, b scaling.EmptyNode) int { return rank[a.Node] - rank[b.Node] })
+	nodes := append(fi.Market.EmptyNodes(inUse), vacated...)
+	if len(nodes) == 0 {
+		return scaling.Room{}, false
+	}
+	return fi.TrialPurchase(item.Gang).MakeRoom(item.Pods, nodes)
+}
+
+// AwaitsRoom reports whether an item only has to wait until nodes that nobody uses are terminated, and can then buy its own.
+func (fi *Finder) AwaitsRoom(item *queue.Item) bool {
+	defer fi.Journal.Rollback(fi.Journal.Checkpoint())
+	return fi.HoldRoom(item)
+}
+
+// HoldRoom reserves the nodes that have to be terminated before an item can buy its own, and the emptied nodes that it will use. It reports
+// whether any nodes have to be terminated, and the cloud is expected to deliver the new ones.
+func (fi *Finder) HoldRoom(item *queue.Item) bool {
+	room, _ := fi.findRoom(item, nil)
+	if len(room.Freed)+len(room.Kept) == 0 {
+		return false
+	}
+	held := fi.room[item.Gang]
+	fi.Journal.Record(func() { fi.room[item.Gang] = held })
+	for _, n := range fi.Snapshot.Nodes {
+		if node := fi.Nodes.ByName[n.Name]; node != nil && node.Reservation == nil && (room.Freed[n.InstanceID] || room.Kept[n.InstanceID]) {
+			fi.Nodes.Reserve(node, placement.Reservation{Gang: item.Gang})
+			fi.room[item.Gang] = append(fi.room[item.Gang], node)
+		}
+	}
+	if before := fi.exchanging; len(room.Freed) > 0 && !room.IsDoubtful {
+		fi.exchanging = append(slices.Clip(before), item)
+		fi.Journal.Record(func() { fi.exchanging = before })
+		return true
+	}
+	return false
+}
+
+// ReleaseRoom ends the reservations that HoldRoom has made for a gang. Once its pods have a place, other gangs may use what they leave free.
+func (fi *Finder) ReleaseRoom(g *gang.Info) {
+	if held := fi.room[g]; len(held) > 0 {
+		fi.Nodes.Unreserve(slices.DeleteFunc(slices.Clone(held), func(n *placement.Node) bool { return n.Reservation == nil })...)
+		fi.room[g] = nil
+		fi.Journal.Record(func() { fi.room[g] = held })
+	}
+}
+
+// SpoilsExchange reports whether the nodes that a gang has just added to its purchase take the room that is being made for another gang.
+// That gang would then have evicted in vain, and would evict again.
+func (fi *Finder) SpoilsExchange(g *gang.Info) bool {
+	return slices.ContainsFunc(fi.exchanging, func(item *queue.Item) bool {
+		if item.Gang == g {
+			return false
+		}
+		_, ok := fi.findRoom(item, nil)
+		return !ok
+	})
+}

@@ -1,0 +1,97 @@
+package choose
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A gang that cannot start yet may have a better right to the room within a limit than the gangs that can. It then has a hold. There are
+// three grounds for one: the gang has lost pods, it has been overtaken for too long, or nodes are reserved for it.
+
+// hold keeps room within limits for a gang until the end of the decision. The next decision finds it again if its ground still applies.
+type hold struct {
+	// gang is nil if the pods for which room is held will form a gang that does not exist yet.
+	gang *gang.Info
+	// restriction says which standings may pass.
+	restriction limits.Restriction
+	// yieldsTo reports whether another item may pass although it has no such standing.
+	yieldsTo func(*queue.Item) bool
+	// isTakenBy reports whether too little room is left after a result has been charged.
+	isTakenBy func(*facts.Result) bool
+}
+
+// Holds has the holds of one decision.
+type Holds struct {
+	*decision.Decision
+	accounts *rules.Accounts
+	finder   *Finder
+
+	all []hold
+	// places has the losses for which there is a hold.
+	places []*cluster.KeptPlace
+	// trials counts the gangs of each queue for which HoldTurn has been tried.
+	trials map[*queue.Queue]int
+}
+
+// refuse returns why an item has to give back the capacity that it has found, or nil if it may keep it.
+func (hs *Holds) refuse(found *facts.Result) *facts.Result {
+	if len(hs.all)+len(hs.KeptPlaces) == 0 || hs.UsesPurchase(found) {
+		return nil
+	}
+	item := found.Item
+	for _, h := range hs.all {
+		mayPass := h.gang == item.Gang || h.yieldsTo(item) || hs.accounts.IsExempt(item.Gang, item.Unit, h.restriction)
+		if !mayPass && h.isTakenBy(found) {
+			return new(heldBack(item, h.gang))
+		}
+	}
+	if !hs.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
+		hs.takeCredits(found)
+	}
+	return nil
+}
+
+// heldBack returns the result for an item that has to leave room for a gang. That gang is nil if it does not exist yet.
+func heldBack(item *queue.Item, awaited *gang.Info) facts.Result {
+	return facts.Result{Reason: plan.WaitingForQuota, Cause: facts.ReservedLimit, Gang: item.Gang, Awaited: awaited}
+}
+
+// yieldsTurn reports whether an item may go before the first gang of a queue, because it outranks the gang or would not delay it beyond a
+// given time.
+func (hs *Holds) yieldsTurn(first *gang.Info, item *queue.Item, latestEnd time.Time) bool {
+	g := item.Gang
+	endsInTime := g.ExpectedRuntime > 0 && !hs.Now.Add(g.ExpectedRuntime).After(latestEnd)
+	return endsInTime || g.Priority > first.Priority || hs.Outcome(first).Result.Holds
+}
+
+// HoldReserved holds the room that an item with a reservation will need once some gangs have ended. Its nodes would be of no use without it.
+func (hs *Holds) HoldReserved(first *queue.Item, ending []*gang.Info, latestEnd time.Time) {
+	g := first.Gang
+	yieldsTo := func(item *queue.Item) bool {
+		isEvictable := item.Unit != nil || item.Gang.Priority < g.Priority
+		return item.Gang.Queue != g.Queue || isEvictable || hs.yieldsTurn(g, item, latestEnd)
+	}
+	for q := hs.Queues.ByName[g.Queue]; q != nil; q = q.Parent {
+		needed := first.Request
+		for _, other := range ending {
+			if hs.Queues.ByName[other.Queue].IsBelow(q) {
+				needed = needed.Sub(other.Allocated)
+			}
+		}
+		if q.Limit.Exceeded(q.Allocated.Add(q.Requested), needed) == snapshot.NumDimensions {
+			continue
+		}
+		hs.all = append(hs.all, hold{g, limits.TurnHolds, yieldsTo, func(found *facts.Result) bool {
+			return q.Limit.Exceeded(q.Allocated.Add(needed), found.Item.Request) != snapshot.NumDimensions
+		}})
+	}
+}

@@ -1,0 +1,177 @@
+package choose
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/billing"
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// HoldPlaces adds the holds of the workloads that have lost pods, or are losing them to an interruption in this decision.
+func (hs *Holds) HoldPlaces() {
+	hs.places = slices.DeleteFunc(slices.Clone(hs.KeptPlaces), func(p *cluster.KeptPlace) bool { return len(p.Held.Pods) == 0 })
+	for _, e := range hs.Evictions {
+		if g := e.Gang; e.Interrupted && g.End == nil && !g.IsNeverRestarted {
+			loss, tariff := snapshot.Loss{Admission: snapshot.Admission{Queue: g.Queue}}, billing.NewTariff(hs.Snapshot)
+			for _, p := range e.Pods {
+				loss.Pods = append(loss.Pods, tariff.Lose(p))
+			}
+			hs.places = append(hs.places, &cluster.KeptPlace{Workload: g.ReplacedBy(), Awaited: g, Held: loss})
+		}
+	}
+	for k, p := range hs.places {
+		hs.RequeueAt(p.Until)
+		yieldsTo := func(item *queue.Item) bool { return hs.yieldsPlace(p, item, snapshot.Resources{}) }
+		hs.all = append(hs.all, hold{p.Awaited, limits.PlaceHolds, yieldsTo, func(found *facts.Result) bool {
+			open := hs.stillOpen(p, p.Held)
+			if len(open.Pods) == 0 {
+				return false
+			}
+			earlier := hs.heldAgainst(found.Item, hs.places[:k])
+			return hs.crowdsOutOfQueue(found, open, earlier) || (hs.Market != nil && hs.Market.Limits.CrowdsOutOfCluster(found.Placed, open, earlier))
+		}})
+	}
+}
+
+// stillOpen returns the part of a workload's loss for which the decision has not found capacity.
+func (hs *Holds) stillOpen(p *cluster.KeptPlace, loss snapshot.Loss) snapshot.Loss {
+	var served []*snapshot.Pod
+	for _, g := range p.Gangs {
+		o := hs.Outcomes[g]
+		if hs.hasGivenWay(g) || (o != nil && o.Result.Holds && len(o.Result.Placed) < len(o.Result.Item.Pods)) {
+			served = append(served, g.Lacking()...) // The autoscaler's nodes, for example, are not in the model.
+			continue
+		}
+		if isCharged := g.HasMinimum || (o != nil && (o.Result.Holds || !o.Moving.IsZero())); !isCharged {
+			continue // A promise keeps nodes for the pods, but no room in their queue.
+		}
+		for _, c := range hs.Nodes.PlacedSince(0, g.ID) {
+			served = append(served, c.Pod)
+		}
+	}
+	_, open := loss.Split(served)
+	return open
+}
+
+// hasGivenWay reports whether the decision has chosen to stop the rest of a gang.
+func (hs *Holds) hasGivenWay(g *gang.Info) bool {
+	isInterrupted := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
+	return len(g.Running) > 0 && hs.Victims.OfGang[g.ID] >= len(g.Running) && !slices.ContainsFunc(hs.Evictions, isInterrupted)
+}
+
+// heldAgainst returns the open losses for which an item that has just been charged has to leave room.
+func (hs *Holds) heldAgainst(item *queue.Item, places []*cluster.KeptPlace) (losses []snapshot.Loss) {
+	for _, p := range places {
+		if !hs.yieldsPlace(p, item, snapshot.Resources{}) {
+			losses = append(losses, hs.stillOpen(p, p.Held))
+		}
+	}
+	return losses
+}
+
+// yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's
+// request that does not count for its queue yet.
+func (hs *Holds) yieldsPlace(p *cluster.KeptPlace, item *queue.Item, uncharged snapshot.Resources) bool {
+	g, holder := item.Gang, p.Holder()
+	if g.ReplacedBy() == p.Workload {
+		return true
+	}
+	// A loss of this very decision is not recorded yet, so it would keep its credit although its room is gone.
+	if holder.NonPreemptible || g.NeverPreempts || p.Held.LostAt.IsZero() {
+		return false
+	}
+	own, other := hs.Queues.Of(g.Queue), hs.Queues.Of(holder.Queue)
+	if own == other {
+		return g.OutranksInQueue(holder.Gang) && hs.HasPassed(p.Held.StartedAt.Add(own.MinRuntime))
+	}
+	branch, rival := queue.Branches(own, other)
+	if branch == nil || item.Request.MilliGPU == 0 {
+		return false
+	}
+	for q := own; q != branch.Parent; q = q.Parent {
+		if q.Allocated.Add(uncharged).MilliGPU > q.Quota.Of(snapshot.GPU) {
+			return false
+		}
+	}
+	hasBorrowed := rival.Allocated.Add(p.Held.Request()).MilliGPU > rival.Quota.Of(snapshot.GPU)
+	return hasBorrowed && hs.HasPassed(p.Held.StartedAt.Add(preempt.ReclaimMinRuntime(own, other)))
+}
+
+// crowdsOutOfQueue reports whether a result has used room that a loss needs within any limit of a queue, given that the earlier losses get
+// theirs.
+func (hs *Holds) crowdsOutOfQueue(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+	item := found.Item
+	return hs.Queues.CrowdsOut(item, loss, earlier) ||
+		(hs.Market != nil && hs.Market.Limits.CrowdsOutOfQueue(item.Gang.Queue, found.Placed, loss, earlier))
+}
+
+// takeCredits ends the credits of the workloads whose room a result has been allowed to use.
+func (hs *Holds) takeCredits(found *facts.Result) {
+	earlier := hs.heldAgainst(found.Item, hs.places)
+	for _, p := range hs.KeptPlaces {
+		open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken())
+		if !hs.yieldsPlace(p, found.Item, snapshot.Resources{}) { // Its held pods are among the earlier ones.
+			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(p.Held.Pods, lost) })
+		}
+		switch before := hs.TakenLosses; {
+		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(before, p.Workload):
+		case hs.crowdsOutOfQueue(found, open, earlier):
+			hs.TakenLosses = append(slices.Clip(before), p.Workload)
+			hs.Journal.Record(func() { hs.TakenLosses = before })
+		default:
+			earlier = append(earlier, open)
+		}
+	}
+}
+
+// HeldNodes returns the usable nodes on which lost pods ran that an item must leave room for, with the reservation for each. If the item is
+// nil, all held pods count.
+func (hs *Holds) HeldNodes(item *queue.Item) map[*placement.Node]placement.Reservation {
+	if len(hs.places) == 0 {
+		return nil
+	}
+	held := map[*placement.Node]placement.Reservation{}
+	for _, p := range hs.places {
+		isMoving := func(r *snapshot.Relocation) bool { return r.Owner == p.Workload || r.Owner == p.Held.Owner.UID }
+		if slices.ContainsFunc(hs.Snapshot.Relocations, isMoving) || (item != nil && hs.yieldsPlace(p, item, item.Request)) {
+			continue
+		}
+		for _, lost := range hs.stillOpen(p, p.Held).Pods {
+			n := hs.Nodes.ByName[lost.Node]
+			if n == nil || lost.WithNode {
+				continue
+			}
+			r := cmp.Or(held[n], placement.Reservation{Gang: p.Holder(), LeftOver: n.FreeSoon()})
+			if lost.Request.FitsIn(r.LeftOver) {
+				r.LeftOver = r.LeftOver.Sub(lost.Request)
+				held[n] = r
+			}
+		}
+	}
+	return held
+}
+
+// closeNodes reserves the nodes that are held against an item, so that it looks for capacity elsewhere. The caller has to unreserve them.
+// It also returns one of the gangs for which they are held.
+func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, holder *gang.Info) {
+	held := hs.HeldNodes(item)
+	if len(held) == 0 {
+		return nil, nil
+	}
+	for _, n := range slices.SortedFunc(maps.Keys(held), func(a, b *placement.Node) int { return cmp.Compare(a.Name, b.Name) }) {
+		if n.Reservation == nil {
+			hs.Nodes.Reserve(n, held[n])
+			closed, holder = append(closed, n), held[n].Gang
+		}
+	}
+	return closed, holder
+}

@@ -1,0 +1,274 @@
+package choose
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A gang that needs most of a limit never starts while smaller ones take whatever becomes free. Later work therefore has to leave it room.
+
+const (
+	// holdAfter is how long the first gang of a queue may be overtaken, unless the queue sets reserveAfter.
+	holdAfter = time.Hour
+	// maxHold is the age from which a running workload is no longer waited for, and thus the longest time for which room is held.
+	maxHold = 24 * time.Hour
+	// maxHoldTrials limits how many gangs of a queue are tried for a hold, and how many items are tried beside each hold.
+	maxHoldTrials = 16
+)
+
+// HoldTurn holds room for a gang that has found none in its turn, unless an earlier gang of its queue has such a hold.
+func (hs *Holds) HoldTurn(r *facts.Result) {
+	if r.Item == nil || r.Item.Unit != nil || r.MaxGPUs > 0 || hs.limitingQueue(r) == nil {
+		return
+	}
+	q := hs.Queues.Of(r.Item.Gang.Queue)
+	top := hs.highestLimit(q)
+	if hs.trials[q] == maxHoldTrials || !hs.isOverdue(r.Item.Gang, top) {
+		return
+	}
+	hs.trials[q]++
+	if h, helps := hs.holdFor(*r, top, func(item *queue.Item) bool { return item.Gang.Queue == q.Name }); helps {
+		hs.all, hs.trials[q] = append(hs.all, h), maxHoldTrials
+	}
+}
+
+// holdTurnsBelow holds room against the other queues that share a parent's limit. These may have their turn first, so it tries the oldest
+// gangs below that parent ahead of time.
+func (ch *Chooser) holdTurnsBelow(top *queue.Queue) {
+	hs := ch.Holds
+	if len(top.Children) == 0 || hs.trials[top] > 0 {
+		return
+	}
+	defer func(current *snapshot.Gang) { ch.Current = current }(ch.Current)
+	var found []hold
+	for _, first := range hs.overdueBelow(top) {
+		hasHold := slices.ContainsFunc(found, func(h hold) bool { return h.gang.Queue == first.Gang.Queue })
+		if hasHold || hs.trials[top] == maxHoldTrials || ch.Rules.Blocked(first) != nil {
+			continue
+		}
+		hs.trials[top]++
+		checkpoint := ch.Journal.Checkpoint()
+		r := ch.Take(first, func(w rules.Way) bool { return rules.Simple(w) && !w.Evicts })
+		ch.Journal.Rollback(checkpoint)
+		if !r.Holds && hs.limitingQueue(&r) == nil {
+			continue
+		}
+		if h, helps := hs.holdFor(r, top, func(item *queue.Item) bool { return hs.overtakesFromOutside(item, first, top) }); helps {
+			found = append(found, h)
+		}
+	}
+	hs.all, hs.trials[top] = append(hs.all, found...), maxHoldTrials
+}
+
+// overdueBelow returns the overdue gangs at the front of the queues below a parent, the oldest first.
+func (hs *Holds) overdueBelow(top *queue.Queue) (overdue []*queue.Item) {
+	for _, q := range decision.WithDescendants(top) {
+		waiting := hs.Queues.Waiting(q.Name)
+		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
+			if o := hs.Outcomes[item.Gang]; (o == nil || !o.Result.Holds) && hs.isOverdue(item.Gang, top) {
+				overdue = append(overdue, item)
+			}
+		}
+	}
+	slices.SortStableFunc(overdue, func(a, b *queue.Item) int { return hs.holdsFrom(a.Gang).Compare(hs.holdsFrom(b.Gang)) })
+	return overdue
+}
+
+// overtakesFromOutside reports whether an item of another queue has to leave room for a gang. Only later and smaller work has to, so that
+// fair shares still decide between equal gangs, and no two gangs wait for each other.
+func (hs *Holds) overtakesFromOutside(item, first *queue.Item, top *queue.Queue) bool {
+	q, contested := hs.Queues.Of(item.Gang.Queue), first.Request.Dominant()
+	if q.Name == first.Gang.Queue || !q.IsBelow(top) {
+		return false
+	}
+	isLater := item.Unit != nil || item.Gang.Created.After(first.Gang.Created)
+	isSmaller := contested.Of(item.Request) < contested.Of(first.Request)
+	usesOwnShare := q.Allocated.MilliGPU <= q.Reclaims.MilliGPU && hs.reclaimsFrom(q, first.Gang)
+	return isLater && isSmaller && !usesOwnShare
+}
+
+// holdFor returns a hold against some rivals, and whether the gang could start if they waited. A rival may still start if it fits beside
+// the gang once the work that was there before the hold has ended.
+func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.Item) bool) (h hold, helps bool) {
+	first, ending := r.Item, []*gang.Info(nil)
+	if !r.Holds {
+		ending = hs.worthAwaiting(first.Gang, top)
+	}
+	if !hs.tryAfter(first, ending).Holds {
+		return hold{}, false
+	}
+	earlier := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return !hs.StartOf(g).Before(hs.holdsFrom(first.Gang)) })
+	awaited := hs.awaitedAmong(ending, first)
+	yieldsTo := func(item *queue.Item) bool {
+		return !isRival(item) || hs.yieldsTurn(first.Gang, item, cmp.Or(hs.Outcome(first.Gang).Reservation, &plan.Reservation{}).Start) ||
+			(item.Unit != nil && slices.Contains(awaited, item.Gang))
+	}
+	trials, obstacle := 0, facts.Result{}
+	isTakenBy := func(found *facts.Result) bool {
+		if trials++; trials <= maxHoldTrials || obstacle.Holds {
+			obstacle = hs.tryAfter(first, earlier)
+		}
+		if found.Item.Gang.Queue == first.Gang.Queue { // The gang's own turn has shown which limit it waits for.
+			return !obstacle.Holds && hs.usesLimitOf(&r, found)
+		}
+		return hs.usesLimitOf(&obstacle, found)
+	}
+	return hold{first.Gang, limits.TurnHolds, yieldsTo, isTakenBy}, true
+}
+
+// awaitedAmong returns the growing jobs that an item has to wait for even if all others end. More workers for such a job delay nobody, and
+// bring its end closer.
+func (hs *Holds) awaitedAmong(ending []*gang.Info, first *queue.Item) []*gang.Info {
+	growing := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return len(g.Elastic) == 0 || g.NeverEnds() })
+	return slices.DeleteFunc(growing[:min(len(growing), maxHoldTrials)], func(g *gang.Info) bool {
+		return hs.tryAfter(first, slices.DeleteFunc(slices.Clone(ending), func(other *gang.Info) bool { return other == g })).Holds
+	})
+}
+
+// worthAwaiting returns the gangs below a queue whose end would make room for the first one.
+func (hs *Holds) worthAwaiting(first *gang.Info, top *queue.Queue) (ending []*gang.Info) {
+	from := hs.holdsFrom(first)
+	for _, q := range decision.WithDescendants(top) {
+		if hs.reclaimsFrom(q, first) {
+			continue
+		}
+		for g := range q.Gangs {
+			if g != first && hs.isWorthAwaiting(g, first, from) {
+				ending = append(ending, g)
+			}
+		}
+	}
+	return ending
+}
+
+// isWorthAwaiting reports whether a gang has or holds capacity, and may end while room is held for the first one.
+func (hs *Holds) isWorthAwaiting(g, first *gang.Info, from time.Time) bool {
+	if o := hs.Outcomes[g]; g.IsReplica() || (len(g.Running) == 0 && (o == nil || !o.Result.Holds)) {
+		return false
+	}
+	start := hs.StartOf(g)
+	mayOvertake := g.Priority > first.Priority || g.Queue != first.Queue
+	if mayOvertake && start.After(from) { // Such work could prolong the hold for ever.
+		start = from
+	}
+	outlasts := !g.EndsByDeadline && g.ExpectedEnd.After(start.Add(maxHold))
+	return !outlasts && !hs.HasPassed(start.Add(maxHold))
+}
+
+// holdsFrom returns the time from which room may be held for a gang. One that has lost pods has had its turn already.
+func (hs *Holds) holdsFrom(g *gang.Info) time.Time {
+	if g.Place.IsFirst {
+		return g.WaitingSince()
+	}
+	q := hs.Queues.Of(g.Queue)
+	from := g.WaitingSince().Add(cmp.Or(q.ReserveAfter, holdAfter))
+	if turn := q.TurnOf(g); turn.After(from) {
+		return turn
+	}
+	return from
+}
+
+// isOverdue reports whether the work below a queue has overtaken a gang for long enough.
+func (hs *Holds) isOverdue(g *gang.Info, top *queue.Queue) bool {
+	return !top.LastStart().Before(g.WaitingSince().Truncate(time.Second)) && !hs.Now.Before(hs.holdsFrom(g))
+}
+
+// tryAfter says whether an item could start once some gangs have ended, or which limit is in the way. It changes nothing in the model.
+func (hs *Holds) tryAfter(item *queue.Item, ending []*gang.Info) facts.Result {
+	defer hs.Journal.Rollback(hs.Journal.Checkpoint())
+	slices.SortFunc(ending, func(a, b *gang.Info) int { return cmp.Compare(a.ID, b.ID) })
+	for _, g := range ending {
+		freed := snapshot.Resources{}
+		if o := hs.Outcomes[g]; o != nil && len(g.Running) == 0 {
+			freed = decision.HeldBy(o)
+			hs.Unplace(hs.Nodes.PlacedSince(0, g.ID))
+		}
+		for _, p := range g.Running {
+			if !hs.Victims.IsEvicted(p) {
+				hs.Nodes.Evict(p, 1)
+				freed = freed.Add(p.Request)
+			}
+		}
+		hs.Queues.Use(g, freed.Times(-1), snapshot.Resources{})
+	}
+	if limit := hs.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
+		return facts.Result{Limit: limit}
+	}
+	own, _ := hs.Divide(item)
+	if hs.finder.Place(own, placement.Search{UpTo: placement.Booting}).Holds {
+		return facts.Result{Holds: true}
+	}
+	if hs.Market != nil {
+		why := hs.TrialPurchase(item.Gang).AddLater(own.Pods)
+		if r := (facts.Result{Holds: why == nil, Unavailable: why}); r.Holds || hs.limitingQueue(&r) != nil {
+			return r
+		}
+	}
+	return facts.Result{Holds: hs.Queues.Of(item.Gang.Queue).Guarantees(item.Request, nil)} // It can then reclaim its capacity.
+}
+
+// limitingQueue returns the queue in whose limit a result lacks room, or nil if there is none.
+func (hs *Holds) limitingQueue(r *facts.Result) *queue.Queue {
+	switch {
+	case r.Limit != nil:
+		return r.Limit.Queue
+	case lacksRoom(r):
+		return hs.Queues.ByName[r.Unavailable.Limit.Queue]
+	}
+	return nil
+}
+
+// usesLimitOf reports whether a result counts against the limit that has refused another one.
+func (hs *Holds) usesLimitOf(refusal, found *facts.Result) bool {
+	if !hs.Queues.Of(found.Item.Gang.Queue).IsBelow(hs.limitingQueue(refusal)) {
+		return false
+	}
+	if l := refusal.Limit; l != nil {
+		return l.Resource.Of(found.Item.Request) > 0 && (!l.Quota || found.Item.Gang.NonPreemptible)
+	}
+	if hs.Starts == nil && found.Purchase == nil { // The scaling limits restrict only purchases.
+		return false
+	}
+	return slices.ContainsFunc(found.Placed, func(c snapshot.PlannedChange) bool {
+		return refusal.Unavailable.Limit.Covers(hs.Snapshot.NodeGroup(c.Node.Group))
+	})
+}
+
+// highestLimit returns the highest ancestor of a queue that has a limit, or else the queue itself.
+func (hs *Holds) highestLimit(q *queue.Queue) *queue.Queue {
+	top := q
+	for p := q.Parent; p != nil; p = p.Parent {
+		hasLimit := max(p.Limit.MilliGPU, p.Limit.MilliCPU, p.Limit.Memory) != snapshot.Unlimited
+		for l := range limits.SettingsOf(hs.Snapshot, p.Path[:1]) {
+			limitsNodes := slices.ContainsFunc(hs.Snapshot.NodeGroups, func(g *snapshot.NodeGroup) bool { return l.LimitsNodesOf(g.Name) })
+			hasLimit = hasLimit || (limitsNodes && l.Source != limits.InDefaults)
+		}
+		if hasLimit {
+			top = p
+		}
+	}
+	return top
+}
+
+// reclaimsFrom reports whether another queue could evict a waiting gang right after its start, because the gang needs that queue's share of
+// the GPUs. It would be of no use to wait for that queue, or to keep it from using its share.
+func (hs *Holds) reclaimsFrom(q *queue.Queue, g *gang.Info) bool {
+	own := hs.Queues.Of(g.Queue)
+	if own.IsBelow(q) || q.IsBelow(own) || g.NonPreemptible || preempt.ReclaimMinRuntime(q, own) > 0 {
+		return false
+	}
+	lender, borrower := queue.Branches(q, own)
+	return lender.Reclaims.MilliGPU > 0 && g.MissingRequest.MilliGPU > borrower.Keeps.MilliGPU
+}

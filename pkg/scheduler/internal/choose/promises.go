@@ -1,0 +1,198 @@
+package choose
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A decision records where it has placed the pods that it could not bind. The next decision puts them back before anybody has a turn, so no
+// gang takes what was bought, vacated or reserved for another. The pods stay there until their own turn. What a gang does not need of its
+// nodes remains free for others.
+
+// Promises keeps the places of the pods that wait.
+type Promises struct {
+	*decision.Decision
+	rules *rules.Rules
+
+	// promised has the node that each pod was promised.
+	promised map[*snapshot.Pod]*placement.Node
+	// kept has the pods that are on their promised nodes in the model, because they have not had their turn yet.
+	kept map[*snapshot.Pod]bool
+	// newNodes has the promised nodes that may have got another name.
+	newNodes map[snapshot.NodeRef]*placement.Node
+	// Made has the promises of this decision that can still be changed, in the order in which they were made.
+	Made []Promise
+	// nestedWork counts the nodes that placeNested has evaluated.
+	nestedWork int64
+}
+
+// KeepPromises puts the waiting pods of the gangs that have a claim on their promised nodes. A place that no longer fits is dropped.
+func (pr *Promises) KeepPromises(claimants []decision.Turn) {
+	pr.findPromisedNodes()
+	for _, r := range pr.Snapshot.Relocations {
+		pr.keepForReplacements(r)
+	}
+	isPutBack := map[*gang.Info]bool{} // A gang with two claims must not use each of its places twice.
+	for _, t := range claimants {
+		if !isPutBack[t.Gang] {
+			isPutBack[t.Gang] = true
+			pr.KeepPromise(t.Gang, t.Claim)
+		}
+	}
+}
+
+// KeepPromise puts back those pods of a gang that have no node in the model and are covered by a claim. Pods without a place get the nodes
+// that were bought for the gang, which is all that a new leader knows.
+func (pr *Promises) KeepPromise(g *gang.Info, c decision.Claim) {
+	places := pr.placesOf(g)
+	if len(places) == 0 && !pr.Buyers[g.ID] {
+		return
+	}
+	minimum, elastic := pr.WaitingPods(g)
+	minimum, places = pr.putBack(minimum, places)
+	if c >= decision.Purchased { // These claims give elastic pods no right to the capacity that other gangs could use.
+		places = slices.DeleteFunc(places, func(p place) bool { return !pr.BoughtFor(g, p.node.Node) })
+	}
+	elastic, _ = pr.putBack(elastic, places)
+	if pr.Buyers[g.ID] {
+		pr.PutOnBoughtNodes(g, minimum, elastic)
+	}
+}
+
+// WaitingPods returns the pods of a gang that have neither had their turn nor been put back.
+func (pr *Promises) WaitingPods(g *gang.Info) (minimum, elastic []*snapshot.Pod) {
+	o := pr.Outcome(g)
+	if !o.Result.Holds {
+		minimum = slices.Clone(g.Missing)
+	}
+	for _, u := range o.Open {
+		for ; u != nil && !u.Opportunistic && pr.Wanted(g, u); u = u.Next {
+			elastic = append(elastic, u.Pods...)
+		}
+	}
+	isKept := func(p *snapshot.Pod) bool { return pr.kept[p] }
+	return slices.DeleteFunc(minimum, isKept), slices.DeleteFunc(elastic, isKept)
+}
+
+// putBack gives each pod the first place of its subgroup that still fits. It returns the pods and the places that are left.
+func (pr *Promises) putBack(pods []*snapshot.Pod, places []place) (unplaced []*snapshot.Pod, unused []place) {
+	for _, p := range pods {
+		k := -1
+		if last := len(unplaced) - 1; last < 0 || !areAlike(unplaced[last], p) {
+			k = slices.IndexFunc(places, func(at place) bool { return at.subgroup == p.Group && pr.keepOn(p, at.node) })
+		}
+		if k < 0 {
+			unplaced = append(unplaced, p)
+		} else {
+			places = slices.Delete(places, k, k+1)
+		}
+	}
+	return unplaced, places
+}
+
+func areAlike(a, b *snapshot.Pod) bool {
+	return a.Group == b.Group && a.Class == b.Class && a.Request == b.Request
+}
+
+// PutOnBoughtNodes puts pods on the nodes that were bought for their gang. The largest go first, because a worker with one GPU could
+// otherwise take the only node that suits a worker with four.
+func (pr *Promises) PutOnBoughtNodes(g *gang.Info, minimum, elastic []*snapshot.Pod) {
+	if g.MissingRequest.MilliGPU > 0 { // A head is usually meant for another node.
+		minimum = slices.DeleteFunc(minimum, func(p *snapshot.Pod) bool { return p.Request.MilliGPU == 0 })
+	}
+	pods := slices.Concat(minimum, elastic)
+	slices.SortStableFunc(pods, func(a, b *snapshot.Pod) int { return b.Request.Compare(a.Request) })
+	bought := placement.Search{Accept: func(n *placement.Node) bool { return pr.BoughtFor(g, n.Node) }}
+	var failed *snapshot.Pod
+	for _, p := range pods {
+		if (failed != nil && areAlike(failed, p)) || !pr.keep(p, bought) {
+			failed = p
+		}
+	}
+}
+
+func (pr *Promises) keepOn(p *snapshot.Pod, n *placement.Node) bool {
+	return pr.keep(p, placement.Search{Pinned: map[*snapshot.Pod]*placement.Node{p: n}})
+}
+
+// keep places a pod until its turn, and reports whether it fits. The constraints of its gang are checked at that turn, and any error is
+// reported then.
+func (pr *Promises) keep(p *snapshot.Pod, search placement.Search) bool {
+	search.UpTo, search.AnyDomain = placement.Booting, true
+	ok, _ := pr.Nodes.Place([]*snapshot.Pod{p}, search)
+	if ok {
+		pr.setPromised(p, pr.Nodes.NodeOf(p), true)
+	}
+	return ok
+}
+
+func (pr *Promises) setPromised(p *snapshot.Pod, n *placement.Node, isKept bool) {
+	node, wasKept := pr.promised[p], pr.kept[p]
+	pr.promised[p], pr.kept[p] = n, isKept
+	pr.Journal.Record(func() { pr.promised[p], pr.kept[p] = node, wasKept })
+}
+
+// Lift takes pods off their promised nodes, because it is their turn. It reports whether any of them was there.
+func (pr *Promises) Lift(pods []*snapshot.Pod) (lifted bool) {
+	for _, p := range pods {
+		if pr.kept[p] {
+			pr.Nodes.Unplace(p, pr.promised[p])
+			pr.setPromised(p, pr.promised[p], false)
+			lifted = true
+		}
+	}
+	return lifted
+}
+
+// LiftGang is like Lift, for all pods of a gang.
+func (pr *Promises) LiftGang(g *gang.Info) (lifted bool) {
+	if len(pr.kept) == 0 {
+		return false
+	}
+	lifted = pr.Lift(g.Missing)
+	for k := range g.Elastic {
+		lifted = pr.Lift(g.Elastic[k].Pods) || lifted
+	}
+	return lifted
+}
+
+// HasPromise reports whether an item was promised a place. A minimum may look elsewhere for some of its pods.
+func (pr *Promises) HasPromise(item *queue.Item) bool {
+	if item.Unit == nil {
+		return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.promised[p] != nil })
+	}
+	return !slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.promised[p] == nil })
+}
+
+// IsStillOccupied reports whether terminating pods use a place that is kept for an item.
+func (pr *Promises) IsStillOccupied(item *queue.Item) bool {
+	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.kept[p] && pr.promised[p].Free() != pr.promised[p].FreeSoon() })
+}
+
+// waitingBeside returns the pods that are kept on an item's promised nodes, where some pods still have to terminate.
+func (pr *Promises) waitingBeside(item *queue.Item) (pods []*snapshot.Pod) {
+	draining := map[*placement.Node]bool{}
+	for _, p := range item.Pods {
+		if n := pr.promised[p]; n != nil && n.Free() != n.FreeSoon() {
+			draining[n] = true
+		}
+	}
+	for k := 0; len(draining) > 0 && k < len(pr.Nodes.Changes); k++ {
+		p := pr.Nodes.Changes[k].Pod
+		if pr.kept[p] && draining[pr.promised[p]] && !slices.Contains(pods, p) {
+			pods = append(pods, p)
+		}
+	}
+	return pods
+}
+
+// withoutKept removes the pods from some placements that are only kept there until their turn.
+func (pr *Promises) withoutKept(placed []snapshot.PlannedChange) []snapshot.PlannedChange {
+	return slices.DeleteFunc(placed, func(c snapshot.PlannedChange) bool { return pr.kept[c.Pod] })
+}

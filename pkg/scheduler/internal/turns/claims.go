@@ -1,0 +1,183 @@
+package turns
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// keepClaims puts the pods of the gangs that have a claim or a complete request on their promised nodes, and returns these gangs.
+func (tu *Turns) keepClaims(complete []*snapshot.CapacityRequest) (promised []decision.Turn) {
+	promised, _ = tu.claimants()
+	for _, b := range complete {
+		if !b.Warm {
+			promised = append(promised, decision.Turn{Claim: decision.Purchased, Gang: tu.Gangs[b.Gang]})
+		}
+	}
+	tu.promises.KeepPromises(promised)
+	return promised
+}
+
+// scheduleClaims gives gangs the capacity that they have a claim to, and then drops the promises that are left. The gangs get anything
+// beyond that when it is their queue's turn.
+func (tu *Turns) scheduleClaims(promised []decision.Turn) {
+	claimants, growing := tu.claimants()
+	for _, g := range growing {
+		if o := tu.Outcome(g); len(o.Elastic) > 0 {
+			tu.pushNextUnit(o)
+		}
+	}
+	for _, t := range claimants {
+		tu.satisfy(t.Claim, t.Gang)
+		if o := tu.Outcome(t.Gang); tu.isHolder(t.Claim, o) {
+			tu.holders = append(tu.holders, o)
+		}
+	}
+	for _, t := range promised {
+		tu.promises.LiftGang(t.Gang)
+	}
+}
+
+// claimants returns the claims in the order in which they are served, and the running gangs without a claim that may grow.
+func (tu *Turns) claimants() (turns []decision.Turn, growing []*gang.Info) {
+	if s := tu.Snapshot; len(tu.Started)+len(s.CapacityRequests)+len(s.Relocations)+len(s.Autoscaler.Waits) == 0 {
+		return nil, nil // No gang can have a claim, so the pass over all gangs is not needed.
+	}
+	for _, g := range tu.Ordered {
+		if g.Settled || (tu.Outcomes[g] != nil && tu.Outcomes[g].Result.Holds) {
+			continue
+		}
+		switch c := tu.ClaimOf(g); {
+		case c < decision.Purchased && tu.Purchases[g.ID] != nil: // The gang's other pods still have a claim to the nodes that were bought for it.
+			turns = append(turns, decision.Turn{Claim: c, Gang: g}, decision.Turn{Claim: decision.Purchased, Gang: g})
+		case c != decision.Unclaimed:
+			turns = append(turns, decision.Turn{Claim: c, Gang: g})
+		case g.HasMinimum:
+			growing = append(growing, g)
+		}
+	}
+	slices.SortStableFunc(turns, func(a, b decision.Turn) int {
+		return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(b.Gang.Priority, a.Gang.Priority), a.Gang.Created.Compare(b.Gang.Created))
+	})
+	return turns, growing
+}
+
+// satisfy gives a gang the capacity that it has a claim to. An item that finds none is tried again when it is its queue's turn.
+func (tu *Turns) satisfy(c decision.Claim, g *gang.Info) {
+	o := tu.Outcome(g)
+	if c == decision.Purchased && tu.cannotUseBoughtNodes(g) {
+		tu.promises.LiftGang(g)
+		tu.reserveBoughtNodes(g)
+	} else {
+		for item := range tu.ItemsOf(g) {
+			if tu.satisfyItem(c, item) && c != decision.Purchased && c != decision.Granted && !tu.HasNoTurn(g) { // The other claims cover only one item.
+				return
+			}
+		}
+	}
+	if g.HasMinimum {
+		tu.pushNextUnit(o)
+		return
+	}
+	for item := tu.nextAhead(o, 0); item != nil; item = tu.nextAhead(o, item.Unit.Order+1) {
+		tu.scheduleAhead(item, func(w rules.Way) bool { return w == rules.Way{UpTo: placement.Booting, Promised: true} })
+	}
+}
+
+// cannotUseBoughtNodes reports whether none of a gang's pods can use its nodes right now.
+func (tu *Turns) cannotUseBoughtNodes(g *gang.Info) bool {
+	return (tu.NextItem(g) != nil && tu.itemForPurchase(g) == nil) || tu.HasBoughtForRestart(g)
+}
+
+// satisfyItem gives one item the capacity that it has a claim to, and reports whether there is any.
+func (tu *Turns) satisfyItem(c decision.Claim, item *queue.Item) bool {
+	g, o := item.Gang, tu.Outcome(item.Gang)
+	if part := tu.chooser.BindPart(item); part.Holds {
+		tu.record(part.Item, part)
+		return true
+	}
+	if blocked := tu.rules.Blocked(item); blocked != nil {
+		tu.promises.Lift(item.Pods)
+		// If other work took the capacity of a partly bound gang during the pause after a failed start, it would lose its bound pods too.
+		pauses := c == decision.LostMembers && blocked.Cause == facts.StartFailed && item.Unit == nil
+		if pauses && tu.chooser.Take(item, func(w rules.Way) bool { return rules.OnUsableNodes(w) && !w.Evicts }).Holds {
+			tu.promises.Renew(g, item.Pods)
+		}
+		return false
+	}
+	if c == decision.Granted && !tu.IsGranted(g, item.Unit) {
+		return false
+	}
+	var result facts.Result
+	if tu.rules.IsPermitted(item) {
+		o.AwaitsRestart = tu.HasBoughtForRestart(g) && !tu.finder.Fits(item, placement.Booting)
+		result = tu.takeClaimed(c, item)
+	}
+	if result.Holds {
+		tu.record(item, result)
+		if item.Unit == nil { // The minimum may have taken places of the elastic pods.
+			tu.promises.KeepPromise(g, c)
+		}
+		return true
+	}
+	tu.promises.Lift(item.Pods)
+	if c == decision.Planned && result.OverBudget == nil {
+		tu.reserver.reserve(item)
+	} else if c <= decision.Vacated {
+		o.AwaitsRoom = tu.finder.HoldRoom(item)
+	}
+	return false
+}
+
+// takeClaimed places an item in one of the ways that its claim covers.
+func (tu *Turns) takeClaimed(c decision.Claim, item *queue.Item) facts.Result {
+	if c == decision.Relocated && tu.promises.KeepsDestinations(item.Gang) {
+		if result := tu.chooser.Take(item, func(w rules.Way) bool { return w == rules.Way{Promised: true} }); result.Holds {
+			return result
+		}
+	}
+	// A gang that was moved waits for its destinations. What is free before then may be the very node that it was to leave.
+	covers, waits := tu.rules.ScopeOf(c, item), c == decision.Relocated && tu.promises.IsStillOccupied(item)
+	return tu.chooser.Take(item, func(w rules.Way) bool { return covers(w) && (!waits || !rules.OnlyFree(w)) })
+}
+
+// itemForPurchase returns the item for which a gang's nodes were bought, or nil if no item is permitted to start. A request does not record
+// which subgroup it is for. The result is therefore the first permitted item that has a promise, or the first permitted item if none
+// has.
+func (tu *Turns) itemForPurchase(g *gang.Info) (first *queue.Item) {
+	for item := range tu.ItemsOf(g) {
+		if !tu.rules.IsPermitted(item) {
+			continue
+		}
+		if item.Unit == nil || len(tu.Outcome(g).Open) == 1 || tu.promises.HasPromise(item) {
+			return item
+		}
+		first = cmp.Or(first, item)
+	}
+	return first
+}
+
+// reserveBoughtNodes reserves the nodes that were bought for a gang, and returns them.
+func (tu *Turns) reserveBoughtNodes(g *gang.Info) (reserved []*placement.Node) {
+	for _, n := range tu.Snapshot.Nodes {
+		if node := tu.Nodes.ByName[n.Name]; node != nil && node.Reservation == nil && tu.BoughtFor(g, node.Node) {
+			reserved = append(reserved, node)
+		}
+	}
+	for _, node := range tu.Nodes.Upcoming {
+		if node.Reservation == nil && tu.BoughtFor(g, node.Node) {
+			reserved = append(reserved, node)
+		}
+	}
+	for _, node := range reserved {
+		tu.Nodes.Reserve(node, placement.Reservation{Gang: g})
+	}
+	return reserved
+}

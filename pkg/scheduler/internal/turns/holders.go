@@ -1,0 +1,207 @@
+package turns
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// A claim gives a gang capacity before any queue has its turn. This must not protect the gang better than if its pods were running there.
+// The capacity is therefore given up for any gang that would be allowed to evict them, and before the holder loses a pod that does run.
+
+// isHolder reports whether a gang would lose no work if it gave up what a claim has just given it. A gang that is about to start had better
+// not do so than be evicted a moment later, unless its queue guarantees it a minimum runtime or a start.
+func (tu *Turns) isHolder(c decision.Claim, o *facts.Outcome) bool {
+	isAboutToStart := len(o.Running) == 0 && o.Result.Holds && o.Result.Reason != plan.WaitingForNodes
+	if isAboutToStart && (c == decision.Planned || c == decision.Vacated || c == decision.LostMembers) {
+		return !guaranteesStart(tu.Queues.Of(o.Queue))
+	}
+	return (c < decision.Purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o)
+}
+
+func guaranteesStart(q *queue.Queue) bool { return q.MinRuntime > 0 || q.ReserveAfter > 0 }
+
+// onlyHolds reports whether a running gang can do without the capacity that it has got, at least for now. That is true of capacity for
+// elastic units, and for expected pods.
+func onlyHolds(o *facts.Outcome) bool {
+	return o.Result.Reason == plan.Running && len(o.Running) > 0 && !decision.HeldBy(o).IsZero() &&
+		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
+}
+
+// onlyAwaitsAutoscaler reports whether a gang holds capacity for nothing but nodes of the cluster's autoscaler. Nobody has promised these.
+func onlyAwaitsAutoscaler(o *facts.Outcome) bool {
+	return o.Result.AwaitsAutoscaler() && o.Result.Progress == nil && len(o.Running) == 0
+}
+
+// scheduleOverHolders schedules an item. If other gangs are in its way with capacity that they only hold, it tries again without them. It
+// returns the holders that have given way, which the caller has to schedule again.
+func (tu *Turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
+	checkpoint := tu.Journal.Checkpoint()
+	first := tu.chooser.Schedule(item)
+	holders, reserved := tu.holdersInTheWay(item, &first), tu.reservedInTheWay(item, &first)
+	if len(holders) == 0 && len(reserved) == 0 {
+		return first, nil
+	}
+	tu.Journal.Rollback(checkpoint)
+	for _, node := range reserved { // The next decision plans these reservations again.
+		tu.Nodes.OpenReservation(node, item.Gang)
+	}
+	var postponed []facts.Result
+	for _, h := range holders {
+		if h.HasReservation && h.Result.Holds && item.Gang.ExpectedRuntime > 0 {
+			postponed = append(postponed, h.Result)
+		}
+		tu.giveWay(h)
+	}
+	for _, h := range holders { // The nodes that were bought for a holder stay its own.
+		if tu.Buyers[h.ID] {
+			minimum, elastic := tu.promises.WaitingPods(h.Info)
+			tu.promises.PutOnBoughtNodes(h.Info, minimum, elastic)
+		}
+	}
+	second := tu.chooser.Schedule(item)
+	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
+		tu.reserver.postpone(postponed)
+		return second, holders
+	}
+	tu.Journal.Rollback(checkpoint)
+	if !first.Holds {
+		return first, nil
+	}
+	return tu.chooser.Schedule(item), nil
+}
+
+func evictedPods(victims []*preempt.Victim) (pods int) {
+	for _, v := range victims {
+		pods += len(v.Pods)
+	}
+	return pods
+}
+
+// holdersInTheWay returns the gangs whose held capacity may improve the result of an item. These are its victims, which it evidently
+// outranks. If the item has found no capacity or needs victims, they are also the other holders that it outranks, because these lose no
+// work.
+func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
+	for _, v := range r.Victims {
+		if o := tu.Outcomes[v.Gang]; o != nil && !r.Relocated && tu.canGiveWay(o) && !slices.Contains(holders, o) {
+			holders = append(holders, o)
+		}
+	}
+	if len(tu.holders)+len(tu.Snapshot.Relocations) == 0 || !mayTakeHeld(item, r) {
+		return holders
+	}
+	mayTakeAny := tu.rules.MayStopWork(item)
+	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
+		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.outranks(item, h.Info) && tu.canGiveWay(h) && !slices.Contains(holders, h) {
+			holders = append(holders, h)
+		}
+	}
+	return holders
+}
+
+// movingHolders returns the gangs that have been stopped for a move, if an item may take their places. They were promised to come back, so
+// only non-preemptible work does that, which would otherwise wait until they have started in order to evict them.
+func (tu *Turns) movingHolders(item *queue.Item, r *facts.Result) []*facts.Outcome {
+	if r.Holds || !item.Gang.NonPreemptible || len(tu.Snapshot.Relocations) == 0 {
+		return nil
+	}
+	return slices.DeleteFunc(tu.SortedOutcomes(), func(o *facts.Outcome) bool {
+		isMoving := len(o.Running) == 0 && (tu.Replacements[o.Info] || !o.Moving.IsZero())
+		return !isMoving || guaranteesStart(tu.Queues.Of(o.Queue)) || tu.Queues.ByName[o.Queue] == nil
+	})
+}
+
+// mayTakeHeld reports whether an item is a minimum that would otherwise wait or evict.
+func mayTakeHeld(item *queue.Item, r *facts.Result) bool {
+	waits := !r.Holds && r.WaitsForCapacity()
+	return item.Unit == nil && (waits || r.Victims != nil)
+}
+
+// reservedInTheWay returns the nodes that are reserved for gangs which an item could evict as soon as they have started.
+func (tu *Turns) reservedInTheWay(item *queue.Item, r *facts.Result) (nodes []string) {
+	if len(tu.reserver.yielding) == 0 || !mayTakeHeld(item, r) || !tu.rules.MayStopWork(item) {
+		return nil
+	}
+	g, own := item.Gang, tu.Queues.Of(item.Gang.Queue)
+	hasQuota := item.Request.MilliGPU > 0 && !g.LacksQuota && own.Guarantees(item.Request, own.Parent)
+	for _, h := range tu.reserver.yielding {
+		hasPriority := g.OutranksInQueue(h.Gang) && h.Queue == g.Queue
+		if hasPriority || (hasQuota && h.Queue != g.Queue && tu.wouldReclaim(item, h.Info)) {
+			nodes = append(nodes, h.Reservation.Nodes...)
+		}
+	}
+	return nodes
+}
+
+// wouldReclaim reports whether the GPU quota of an item would let it evict a waiting gang of another queue right after its start.
+func (tu *Turns) wouldReclaim(item *queue.Item, g *gang.Info) bool {
+	own, other := tu.Queues.ByName[item.Gang.Queue], tu.Queues.ByName[g.Queue]
+	branch, rival := queue.Branches(own, other)
+	gpus := g.MissingRequest.MilliGPU
+	wouldBorrow := gpus > 0 && rival.Allocated.MilliGPU+gpus > rival.Quota.Of(snapshot.GPU)
+	return wouldBorrow && own.Guarantees(item.Request, branch.Parent) && preempt.ReclaimMinRuntime(own, other) == 0
+}
+
+// canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
+// or starts it on nodes that were bought for it.
+func (tu *Turns) canGiveWay(o *facts.Outcome) bool {
+	buys := o.Purchase != nil && o.Purchase.Pods() != nil
+	startsOnBought := tu.Buyers[o.ID] && len(o.Bind) > 0
+	if o.GaveWay || decision.HeldBy(o).IsZero() || buys || startsOnBought {
+		return false
+	}
+	return !slices.ContainsFunc(tu.Evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
+}
+
+// giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.
+func (tu *Turns) giveWay(o *facts.Outcome) {
+	tu.promises.Revoke(o.Info)
+	tu.Queues.Use(o.Info, decision.HeldBy(o).Times(-1), snapshot.Resources{})
+	outcome, scheduled := *o, tu.Scheduled[o.ID]
+	tu.Journal.Record(func() { *o, tu.Scheduled[o.ID] = outcome, scheduled })
+
+	*o = tu.NewOutcome(o.Info)
+	o.GaveWay, o.Reservation, o.StartsAfter = true, outcome.Reservation, outcome.StartsAfter
+	tu.Scheduled[o.ID] = false
+}
+
+// reschedule gives a gang that has given way another turn. It may still fit beside the gang that outranked it.
+func (tu *Turns) reschedule(o *facts.Outcome) {
+	if tu.Purchases[o.ID] != nil {
+		tu.satisfy(decision.Purchased, o.Info)
+	} else if o.HasMinimum {
+		tu.pushNextUnit(o)
+	}
+	tu.promises.LiftGang(o.Info)
+	if !o.HasMinimum && !o.Result.Holds {
+		tu.Queues.Push(tu.NextItem(o.Info))
+	}
+}
+
+// outranks reports whether an item has a better right to some capacity than the gang that holds it. Within a queue, the higher priority
+// wins. Between queues, the item wins if it stays within its quota while the holder's queue exceeds its quota.
+func (tu *Turns) outranks(item *queue.Item, holder *gang.Info) bool {
+	if holder.NonPreemptible {
+		return false
+	}
+	own, other := tu.Queues.ByName[item.Gang.Queue], tu.Queues.ByName[holder.Queue]
+	if own == other {
+		return item.Gang.OutranksInQueue(holder.Gang)
+	}
+	branch, _ := queue.Branches(own, other)
+	borrowsGPUs := item.Request.MilliGPU > 0 && other.BorrowsGPUs(other.Parent)
+	if borrowsGPUs && own.Guarantees(item.Request, branch.Parent) {
+		return true
+	}
+	if decision.HeldBy(tu.Outcome(holder)).MilliGPU > 0 && tu.Preemption.WouldLoseTo(item.Gang, item.Request, other) {
+		return false
+	}
+	_, withinQuota := own.Within(item.Request, branch.Parent)
+	return withinQuota && other.Quota.Exceeded(other.Allocated, item.Request) != snapshot.NumDimensions
+}
