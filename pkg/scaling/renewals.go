@@ -33,7 +33,7 @@ func NextRenewal(r snapshot.Renewal) time.Time {
 
 // isReplaced reports whether a node goes as soon as it is empty, because new work should get other nodes.
 func isReplaced(s *snapshot.Snapshot, n *snapshot.Node) bool {
-	return !s.Scheduling.KeepsOutdatedNodes && (!n.OutdatedSince.IsZero() || len(s.Renewals[n.Name].Successors) > 0) && !s.IsBeingLeft(n.Name)
+	return !s.Scheduling.KeepsOutdatedNodes && (n.IsOutdated() || len(s.Renewals[n.Name].Successors) > 0) && !s.IsBeingLeft(n.Name)
 }
 
 func (m *Market) refOfNode(n *snapshot.Node) snapshot.ObjectRef {

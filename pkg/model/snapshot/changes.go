@@ -42,6 +42,11 @@ type Relocation struct {
 	Until time.Time
 }
 
+// BelongsTo reports whether the pods were moved out of a gang, or out of another gang of the same workload.
+func (r *Relocation) BelongsTo(g *Gang) bool {
+	return r.Owner != "" && (r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID)
+}
+
 // Unreplaced returns the pods whose replacements do not run yet.
 func (r *Relocation) Unreplaced() (pods []*Pod) {
 	seen := map[string]int{}

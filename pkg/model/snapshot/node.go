@@ -99,6 +99,9 @@ type Node struct {
 	Object *corev1.Node // Object is only for the fit check, and must not be modified.
 }
 
+// IsOutdated reports whether the node has drifted or expired.
+func (n *Node) IsOutdated() bool { return !n.OutdatedSince.IsZero() }
+
 // JustWorks reports whether a node is usable and runs work, and nothing is wrong with it or planned for it. In a busy cluster, that is true
 // for nearly all nodes.
 func (n *Node) JustWorks() bool {

@@ -139,7 +139,7 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	g := a.Gang
 	var destinations []snapshot.Place
 	for _, r := range s.snapshot.Relocations {
-		if isMoved(g, r) {
+		if r.BelongsTo(g.Gang) {
 			destinations = append(destinations, r.Destinations...)
 		}
 	}
@@ -196,10 +196,6 @@ func (s *Starts) isFirstUnitOnNode(a placement.Arrival) bool {
 	return !slices.ContainsFunc(s.nodes.PlacedSince(0, a.Gang.ID), func(c snapshot.PlannedChange) bool {
 		return c.Node == a.Node.Node && c.Pod != a.Pod && !slices.Contains(a.Together, c.Pod)
 	})
-}
-
-func isMoved(g *gang.Info, r *snapshot.Relocation) bool {
-	return r.Owner == g.ReplacedBy() || r.Owner == g.RootOwner.UID
 }
 
 // firstPod returns a pod that stands for the whole item of an arrival.

@@ -79,7 +79,7 @@ func ToReplaceNode(g *gang.Info, n *snapshot.Node, old plan.OldNode) message.Tex
 		return message.Format("to move off %s, which saves %s/h", node, old.Saving)
 	case old.LeavesSpot:
 		return message.Format("to move off %s, which is a Spot node", node)
-	case n.OutdatedSince.IsZero():
+	case !n.IsOutdated():
 		return message.Format("to move off %s, which is about to go", node)
 	}
 	return message.Format("to move off %s, which is outdated", node)

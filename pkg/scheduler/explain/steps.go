@@ -54,7 +54,7 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	case plan.NodeHung:
 		return message.Format("not ready for %s (scheduling.unreadyNodeTimeout)", s.Scheduling.UnreadyNodeTimeout)
 	case plan.NodeReplaced:
-		if n.OutdatedSince.IsZero() {
+		if !n.IsOutdated() {
 			return message.Plain("empty, and replaced by other nodes")
 		}
 		return message.Plain("outdated and empty")

@@ -228,3 +228,11 @@ type Eviction struct {
 	// Destinations is set instead for the pods of a node that is replaced. These are always evicted, and never removed by a resize.
 	Destinations []snapshot.Place
 }
+
+// Charged returns what the decision has charged to the gang's queue so far.
+func (o *Outcome) Charged() snapshot.Resources {
+	if o.Result.Holds {
+		return o.Grown.Add(o.Moving).Add(o.MissingRequest)
+	}
+	return o.Grown.Add(o.Moving)
+}

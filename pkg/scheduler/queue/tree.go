@@ -142,6 +142,15 @@ func (q *Queue) Misconfigured() *Queue {
 	return q
 }
 
+// WithDescendants returns the queue and all queues below it.
+func (q *Queue) WithDescendants() []*Queue {
+	all := []*Queue{q}
+	for k := 0; k < len(all); k++ {
+		all = append(all, all[k].Children...)
+	}
+	return all
+}
+
 // Path returns the names of a queue and its ancestors, starting with the queue itself.
 func (t *Tree) Path(name string) []string {
 	if q := t.ByName[name]; q != nil {

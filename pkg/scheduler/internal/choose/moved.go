@@ -8,8 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 )
 
 // The decision that moves pods promises a place to each of them. That promise travels with the eviction, because it begins only if the
@@ -18,7 +16,7 @@ import (
 // keepForReplacements keeps the places and the quota of relocated pods whose replacements cannot have a turn yet.
 func (pr *Promises) keepForReplacements(r *snapshot.Relocation) {
 	pr.RequeueAt(r.Until)
-	k := slices.IndexFunc(pr.Ordered, func(g *gang.Info) bool { return cluster.BelongsTo(g, r) && !g.Settled && !g.Deleted })
+	k := slices.IndexFunc(pr.Ordered, func(g *gang.Info) bool { return r.BelongsTo(g.Gang) && !g.Settled && !g.Deleted })
 	var g *gang.Info
 	pods := r.Unreplaced()
 	if k >= 0 {
@@ -57,9 +55,9 @@ func (pr *Promises) keepForReplacements(r *snapshot.Relocation) {
 // scaling limits.
 func (pr *Promises) KeepsDestinations(g *gang.Info) bool {
 	return slices.ContainsFunc(pr.Snapshot.Relocations, func(r *snapshot.Relocation) bool {
-		return cluster.BelongsTo(g, r) && slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool {
+		return r.BelongsTo(g.Gang) && slices.ContainsFunc(r.Pods, func(p *snapshot.Pod) bool {
 			n := pr.Snapshot.Node(p.Node)
-			return n != nil && (decision.IsOutdated(n) || n.AwaitsSuccessor || len(pr.Snapshot.Renewals[n.Name].Successors) > 0 || pr.goesToCheaper(r, n))
+			return n != nil && (n.IsOutdated() || n.AwaitsSuccessor || len(pr.Snapshot.Renewals[n.Name].Successors) > 0 || pr.goesToCheaper(r, n))
 		})
 	})
 }
@@ -83,7 +81,7 @@ func leaves(r *snapshot.Relocation, n *placement.Node) bool {
 func (pr *Promises) MovingPods(g *gang.Info, group string) (n int) {
 	var pods []*snapshot.Pod
 	for _, r := range pr.Snapshot.Relocations {
-		if cluster.BelongsTo(g, r) {
+		if r.BelongsTo(g.Gang) {
 			pods = append(pods, r.Unreplaced()...)
 		}
 	}

@@ -260,7 +260,7 @@ func (nf *NodeFilter) placeShunning(item *queue.Item, anyCost bool) (t shunningT
 	}
 	placed := nf.Nodes.PlacedSince(changes, g.ID)
 	t.usesSpot = slices.ContainsFunc(placed, func(c snapshot.PlannedChange) bool { return nf.Snapshot.IsSpot(c.Node) })
-	t.usesOutdated = slices.ContainsFunc(placed, func(c snapshot.PlannedChange) bool { return decision.IsOutdated(c.Node) })
+	t.usesOutdated = slices.ContainsFunc(placed, func(c snapshot.PlannedChange) bool { return c.Node.IsOutdated() })
 	for _, n := range nf.Nodes.RunningOnlyFor(placed) {
 		if n.Availability < placement.Purchased {
 			t.hourly += InDollars(nf.Snapshot.NodeGroup(n.Group).Price)

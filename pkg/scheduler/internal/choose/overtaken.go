@@ -11,7 +11,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -74,7 +73,7 @@ func (ch *Chooser) holdTurnsBelow(top *queue.Queue) {
 
 // overdueBelow returns the overdue gangs at the front of the queues below a parent, the oldest first.
 func (hs *Holds) overdueBelow(top *queue.Queue) (overdue []*queue.Item) {
-	for _, q := range decision.WithDescendants(top) {
+	for _, q := range top.WithDescendants() {
 		waiting := hs.Queues.Waiting(q.Name)
 		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
 			if o := hs.Outcomes[item.Gang]; (o == nil || !o.Result.Holds) && hs.isOverdue(item.Gang, top) {
@@ -140,7 +139,7 @@ func (hs *Holds) awaitedAmong(ending []*gang.Info, first *queue.Item) []*gang.In
 // worthAwaiting returns the gangs below a queue whose end would make room for the first one.
 func (hs *Holds) worthAwaiting(first *gang.Info, top *queue.Queue) (ending []*gang.Info) {
 	from := hs.holdsFrom(first)
-	for _, q := range decision.WithDescendants(top) {
+	for _, q := range top.WithDescendants() {
 		if hs.reclaimsFrom(q, first) {
 			continue
 		}
@@ -192,7 +191,7 @@ func (hs *Holds) tryAfter(item *queue.Item, ending []*gang.Info) facts.Result {
 	for _, g := range ending {
 		freed := snapshot.Resources{}
 		if o := hs.Outcomes[g]; o != nil && len(g.Running) == 0 {
-			freed = decision.HeldBy(o)
+			freed = o.Charged()
 			hs.Unplace(hs.Nodes.PlacedSince(0, g.ID))
 		}
 		for _, p := range g.Running {

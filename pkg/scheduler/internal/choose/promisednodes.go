@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 )
 
 // place is a snapshot.Place whose node has been found in the model.
@@ -27,7 +26,7 @@ func (pr *Promises) placesOf(g *gang.Info) []place {
 		places = pr.resolve(pr.Snapshot.Promises[k].Places)
 	}
 	for _, r := range pr.Snapshot.Relocations {
-		if cluster.BelongsTo(g, r) {
+		if r.BelongsTo(g.Gang) {
 			places = append(places, pr.resolve(r.Destinations)...)
 		}
 	}

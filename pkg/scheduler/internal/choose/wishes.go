@@ -7,7 +7,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -28,13 +27,13 @@ type wishes struct {
 
 // watchOutdatedNodes adds the outdated nodes to those that pods may shun.
 func (nf *NodeFilter) watchOutdatedNodes() {
-	if nf.Snapshot.Scheduling.KeepsOutdatedNodes || !slices.ContainsFunc(nf.Nodes.Notable, decision.IsOutdated) {
+	if nf.Snapshot.Scheduling.KeepsOutdatedNodes || !slices.ContainsFunc(nf.Nodes.Notable, (*snapshot.Node).IsOutdated) {
 		return
 	}
 	nf.avoidsOutdated = map[*snapshot.Pod]bool{}
 	shunsKind := nf.Nodes.Shuns
 	nf.Nodes.Shuns = func(p *snapshot.Pod, n *placement.Node) bool {
-		return (decision.IsOutdated(n.Node) && nf.avoidsOutdated[p]) || (shunsKind != nil && shunsKind(p, n))
+		return (n.IsOutdated() && nf.avoidsOutdated[p]) || (shunsKind != nil && shunsKind(p, n))
 	}
 }
 
@@ -97,7 +96,7 @@ func (nf *NodeFilter) mayFitOutdatedNode(item *queue.Item) bool {
 	return slices.ContainsFunc(nf.Nodes.Notable, func(node *snapshot.Node) bool {
 		n := nf.Nodes.ByName[node.Name]
 		mayFit := func(p *snapshot.Pod) bool { return n == nil || p.RequestOn(node).FitsIn(n.FreeSoon()) }
-		return decision.IsOutdated(node) && slices.ContainsFunc(item.Pods, mayFit)
+		return node.IsOutdated() && slices.ContainsFunc(item.Pods, mayFit)
 	})
 }
 

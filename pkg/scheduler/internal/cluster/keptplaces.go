@@ -92,26 +92,3 @@ func (p *KeptPlace) Holder() *gang.Info {
 		Place: snapshot.KeptPlace{IsFirst: true, IsHeld: true},
 	}}
 }
-
-// FindReplacements returns the gangs that take the place of moved pods. Each replica of a Deployment is a gang, and any number of them may
-// be waiting, so only one counts for each replica that was moved.
-func (s *State) FindReplacements() map[*gang.Info]bool {
-	found := map[*gang.Info]bool{}
-	for _, r := range s.Snapshot.Relocations {
-		unreplaced := r.Unreplaced()
-		for _, g := range s.Ordered {
-			switch {
-			case found[g] || !BelongsTo(g, r):
-			case g.Kind != "Pod":
-				found[g] = true
-			case len(unreplaced) > 0 && len(g.Missing) > 0 && !g.Deleted:
-				found[g], unreplaced = true, unreplaced[1:]
-			}
-		}
-	}
-	return found
-}
-
-func BelongsTo(g *gang.Info, r *snapshot.Relocation) bool {
-	return r.Owner == g.ReplacedBy() || (r.Owner == g.RootOwner.UID && r.Owner != "")
-}

@@ -15,7 +15,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
-	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // Decision holds the state that the other packages share during one call of Decide.
@@ -100,7 +99,7 @@ func New(s *cluster.State) *Decision {
 	for _, since := range s.Snapshot.MissingQueues {
 		d.RequeueAt(since.Add(preempt.MissingQueueGrace))
 	}
-	d.Replacements = s.FindReplacements()
+	d.Replacements = d.findReplacements()
 	d.AutoscalerWaits = scaling.NewAutoscalerWaits(s.Snapshot, s.Gangs)
 	if len(s.Snapshot.NodeGroups) > 0 {
 		d.Market = scaling.NewMarket(s.Snapshot, s.Journal, s.Nodes, s.Queues.Path, &s.Occupancy)
@@ -233,20 +232,4 @@ func (d *Decision) StartOf(g *gang.Info) time.Time {
 		}
 	}
 	return start
-}
-
-func WithDescendants(q *queue.Queue) []*queue.Queue {
-	all := []*queue.Queue{q}
-	for k := 0; k < len(all); k++ {
-		all = append(all, all[k].Children...)
-	}
-	return all
-}
-
-// HeldBy returns what the decision has charged to the queue of a gang so far.
-func HeldBy(o *facts.Outcome) snapshot.Resources {
-	if o.Result.Holds {
-		return o.Grown.Add(o.Moving).Add(o.MissingRequest)
-	}
-	return o.Grown.Add(o.Moving)
 }

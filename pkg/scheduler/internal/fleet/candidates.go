@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 )
 
@@ -47,7 +46,7 @@ func (rn *renewer) movingServices() map[string]bool {
 	moving := map[string]bool{}
 	isLoading := func(p *snapshot.Pod) bool { return !rn.HasPassed(rn.Snapshot.MovedPods[p.UID].Add(longestLoad)) }
 	for _, g := range rn.Ordered {
-		isOwn := func(r *snapshot.Relocation) bool { return cluster.BelongsTo(g, r) }
+		isOwn := func(r *snapshot.Relocation) bool { return r.BelongsTo(g.Gang) }
 		if g.StaysUp && (slices.ContainsFunc(rn.Snapshot.Relocations, isOwn) || slices.ContainsFunc(g.Members, isLoading)) {
 			moving[decision.ServiceOf(g)] = true
 		}
@@ -79,7 +78,7 @@ func (rn *renewer) oldNodes() (all []*renewal) {
 		case g == nil || !scaling.MayShrink(g):
 		case n.AwaitsSuccessor || (!n.DrainAt.IsZero() && rn.runsService(n) && rn.HasPassed(n.DrainAt.Add(-maintenanceLead))):
 			all = append(all, &renewal{node: n, group: g, isEnding: true})
-		case decision.IsOutdated(n) && worksOn(n) && (isWarm || n.RunsWork()):
+		case n.IsOutdated() && worksOn(n) && (isWarm || n.RunsWork()):
 			all = append(all, &renewal{node: n, group: g})
 		}
 	}

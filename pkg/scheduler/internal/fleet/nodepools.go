@@ -5,7 +5,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 )
 
 // obstacleOfNodePools applies the disruption budgets of all NodePools in which a renewal empties nodes.
@@ -44,7 +43,7 @@ func (rn *renewer) policyOf(n *snapshot.Node) *snapshot.DisruptionPolicy {
 func (rn *renewer) emptiedNodesIn(pool string, renewals ...*renewal) (nodes int) {
 	for _, r := range renewals {
 		for _, n := range r.emptied {
-			isReplaced := r.saving > 0 || r.leavesSpot || decision.IsOutdated(n) // A job returns to its other nodes.
+			isReplaced := r.saving > 0 || r.leavesSpot || n.IsOutdated() // A job returns to its other nodes.
 			if policy := rn.policyOf(n); isReplaced && policy != nil && policy.NodePool == pool {
 				nodes++
 			}

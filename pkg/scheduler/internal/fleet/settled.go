@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 )
@@ -76,7 +75,7 @@ func (rn *renewer) obstacleToMove(v *preempt.Victim) plan.NodeObstacle {
 	case v.Gang.StaysUp: // Its queue may not let it start again, so a pending replica may be the result of the last move.
 		gangs = rn.gangsOfService(v.Gang)
 	}
-	isMoving := slices.ContainsFunc(rn.Snapshot.Relocations, func(r *snapshot.Relocation) bool { return cluster.BelongsTo(v.Gang, r) })
+	isMoving := slices.ContainsFunc(rn.Snapshot.Relocations, func(r *snapshot.Relocation) bool { return r.BelongsTo(v.Gang.Gang) })
 	isUpgrading := v.Gang.Kind == "RayCluster" && len(gangs) > 1
 	isUnready := func(g *gang.Info) bool { return !rn.hasWorkedFor(g, 0) }
 	unsettled := slices.DeleteFunc(slices.Clone(gangs), func(g *gang.Info) bool { return rn.isSettled(g) || (g == v.Gang && rn.isStranded(v)) })
@@ -99,7 +98,7 @@ func (rn *renewer) isStranded(v *preempt.Victim) bool {
 	g := v.Gang
 	isStuck := func(p *snapshot.Pod) bool {
 		n := rn.Snapshot.Node(p.Node)
-		return !p.Ready && !p.IsIdleRayNode() && n != nil && decision.IsOutdated(n) && rn.HasPassed(p.Started.Add(longestLoad))
+		return !p.Ready && !p.IsIdleRayNode() && n != nil && n.IsOutdated() && rn.HasPassed(p.Started.Add(longestLoad))
 	}
 	isUnsettled := func(p *snapshot.Pod) bool {
 		return p.Terminating || (p.Node != "" && !p.Ready && !p.IsIdleRayNode() && !slices.Contains(v.Pods, p))

@@ -11,7 +11,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -175,7 +174,7 @@ func (rn *renewer) placeOnExisting(item *queue.Item, r *renewal, accept func(*pl
 // maySucceed reports whether a part may move to a node, which may be a template.
 func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
 	isLeft := func(o *renewal) bool { return slices.Contains(o.emptied, n.Node) }
-	isToGo := decision.IsOutdated(n.Node) && !rn.Snapshot.Scheduling.KeepsOutdatedNodes
+	isToGo := n.IsOutdated() && !rn.Snapshot.Scheduling.KeepsOutdatedNodes
 	if n.Node == r.node || isToGo || slices.ContainsFunc(rn.active, isLeft) {
 		return false
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 )
 
 // Warm nodes are kept for the day on which no new node works, so an outdated one goes only when its successor is usable.
@@ -42,7 +41,7 @@ func (rn *renewer) retireEmptyNodes() {
 }
 
 func (rn *renewer) isEmptyAndOutdated(n *snapshot.Node) bool {
-	if !decision.IsOutdated(n) || n.RunsWork() || rn.Nodes.ByName[n.Name] == nil || n.RemovalBlocked != "" {
+	if !n.IsOutdated() || n.RunsWork() || rn.Nodes.ByName[n.Name] == nil || n.RemovalBlocked != "" {
 		return false
 	}
 	g := rn.Snapshot.NodeGroup(n.Group)

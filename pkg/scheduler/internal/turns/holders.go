@@ -30,7 +30,7 @@ func guaranteesStart(q *queue.Queue) bool { return q.MinRuntime > 0 || q.Reserve
 // onlyHolds reports whether a running gang can do without the capacity that it has got, at least for now. That is true of capacity for
 // elastic units, and for expected pods.
 func onlyHolds(o *facts.Outcome) bool {
-	return o.Result.Reason == plan.Running && len(o.Running) > 0 && !decision.HeldBy(o).IsZero() &&
+	return o.Result.Reason == plan.Running && len(o.Running) > 0 && !o.Charged().IsZero() &&
 		!slices.ContainsFunc(o.Missing, func(p *snapshot.Pod) bool { return !p.Expected })
 }
 
@@ -153,7 +153,7 @@ func (tu *Turns) wouldReclaim(item *queue.Item, g *gang.Info) bool {
 func (tu *Turns) canGiveWay(o *facts.Outcome) bool {
 	buys := o.Purchase != nil && o.Purchase.Pods() != nil
 	startsOnBought := tu.Buyers[o.ID] && len(o.Bind) > 0
-	if o.GaveWay || decision.HeldBy(o).IsZero() || buys || startsOnBought {
+	if o.GaveWay || o.Charged().IsZero() || buys || startsOnBought {
 		return false
 	}
 	return !slices.ContainsFunc(tu.Evictions, func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
@@ -162,7 +162,7 @@ func (tu *Turns) canGiveWay(o *facts.Outcome) bool {
 // giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.
 func (tu *Turns) giveWay(o *facts.Outcome) {
 	tu.promises.Revoke(o.Info)
-	tu.Queues.Use(o.Info, decision.HeldBy(o).Times(-1), snapshot.Resources{})
+	tu.Queues.Use(o.Info, o.Charged().Times(-1), snapshot.Resources{})
 	outcome, scheduled := *o, tu.Scheduled[o.ID]
 	tu.Journal.Record(func() { *o, tu.Scheduled[o.ID] = outcome, scheduled })
 
@@ -199,7 +199,7 @@ func (tu *Turns) outranks(item *queue.Item, holder *gang.Info) bool {
 	if borrowsGPUs && own.Guarantees(item.Request, branch.Parent) {
 		return true
 	}
-	if decision.HeldBy(tu.Outcome(holder)).MilliGPU > 0 && tu.Preemption.WouldLoseTo(item.Gang, item.Request, other) {
+	if tu.Outcome(holder).Charged().MilliGPU > 0 && tu.Preemption.WouldLoseTo(item.Gang, item.Request, other) {
 		return false
 	}
 	_, withinQuota := own.Within(item.Request, branch.Parent)

@@ -6,7 +6,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 )
 
 // hurryDrains keeps non-preemptible work from waiting longer than a grace period for Ray pods that were already being drained for
@@ -27,7 +26,7 @@ func (wr *Writer) hurryDrainsFor(r *facts.Result) {
 	switch {
 	case r.Reason != plan.WaitingForPreemption && !r.Terminating:
 	case r.Limit != nil:
-		for _, q := range decision.WithDescendants(r.Limit.Queue) {
+		for _, q := range r.Limit.Queue.WithDescendants() {
 			for g := range q.Gangs {
 				wr.hurry(g.Members)
 			}
