@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/backoff"
+	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -121,7 +122,7 @@ func (m *Memory) setStop(c *Checkup, h *Health, found *findings) {
 	f.GivesWay = f.IsDue || !awaitsPeers && !found.lastAt.Before(soon)
 	for _, at := range []time.Time{soon, f.StopAt} {
 		if c.IsBefore(at) {
-			f.ChangesAt = firstOf(f.ChangesAt, at)
+			f.ChangesAt = times.Earliest(f.ChangesAt, at)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -171,15 +172,7 @@ func (f *findings) add(e containers.Error, named snapshot.PodError, now time.Tim
 	if at := cmp.Or(e.At, now); at.After(f.lastAt) {
 		f.lastAt = at
 	}
-	f.endsAt = firstOf(f.endsAt, e.Until)
-}
-
-// firstOf returns the earlier of two times, of which zero means never.
-func firstOf(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
-		return b
-	}
-	return a
+	f.endsAt = times.Earliest(f.endsAt, e.Until)
 }
 
 // setFailure tells a gang about its failing pods, and keeps track of how long its minimum has failed.

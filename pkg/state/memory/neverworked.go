@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
@@ -58,7 +59,7 @@ func (c *Checkup) provesNoWorkUntil() (until time.Time, isLasting bool) {
 			return time.Time{}, false
 		}
 		if p.Node != "" {
-			bound = firstOf(bound, cmp.Or(p.Started, c.Now))
+			bound = times.Earliest(bound, cmp.Or(p.Started, c.Now))
 		}
 		hasFirstPods = hasFirstPods && p.Created.Before(young)
 	}
@@ -75,22 +76,22 @@ func (c *Checkup) provesNoWorkUntil() (until time.Time, isLasting bool) {
 // ready pod.
 func ReadySince(g *snapshot.Gang) (since time.Time) {
 	var first time.Time
-	times := make([]time.Time, 0, 8)
+	starts := make([]time.Time, 0, 8)
 	for k := range g.Groups {
 		grp := &g.Groups[k]
-		times = times[:0]
+		starts = starts[:0]
 		for _, p := range g.Members {
 			if p.Ready && p.Group == grp.Name && isOnNode(p) {
-				times = append(times, readySince(p))
-				first = firstOf(first, times[len(times)-1])
+				starts = append(starts, readySince(p))
+				first = times.Earliest(first, starts[len(starts)-1])
 			}
 		}
 		needed := neededIn(g, grp)
-		if len(times) < needed {
+		if len(starts) < needed {
 			return time.Time{}
 		}
-		if slices.SortFunc(times, time.Time.Compare); needed > 0 && times[needed-1].After(since) {
-			since = times[needed-1]
+		if slices.SortFunc(starts, time.Time.Compare); needed > 0 && starts[needed-1].After(since) {
+			since = starts[needed-1]
 		}
 	}
 	return cmp.Or(since, first)

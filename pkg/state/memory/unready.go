@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
@@ -15,7 +16,7 @@ func (h *Health) followUnreadyPods(c *Checkup) {
 	g := c.Gang
 	for _, p := range runningOnlyIn(cmp.Or(c.Before, g), g) {
 		if since := c.UnreadySince(c.Before, p); !since.IsZero() {
-			h.UnreadySince, h.UnreadyLeftAt = firstOf(h.UnreadySince, since), c.Now
+			h.UnreadySince, h.UnreadyLeftAt = times.Earliest(h.UnreadySince, since), c.Now
 		}
 	}
 	if h.UnreadySince.IsZero() {
