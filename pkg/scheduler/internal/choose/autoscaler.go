@@ -23,7 +23,7 @@ func (ch *Chooser) awaitAutoscaler(item *queue.Item) facts.Result {
 	if len(theirs) == 0 {
 		return facts.Result{}
 	}
-	wait, checkpoint, evictions := ch.AutoscalerWaits.Of(item.Gang, item.Unit), ch.Journal.Checkpoint(), len(ch.Evictions)
+	wait, checkpoint := ch.AutoscalerWaits.Of(item.Gang, item.Unit), ch.Journal.Checkpoint()
 	if wait.IsNew && ch.needsNoAutoscaler(item, own, theirs) {
 		return facts.Result{}
 	}
@@ -44,7 +44,7 @@ func (ch *Chooser) awaitAutoscaler(item *queue.Item) facts.Result {
 		ch.Journal.Rollback(checkpoint)
 		result, unplaced = facts.Result{}, ch.placeOnUsable(item, theirs)
 	case result.Victims != nil: // The victims keep working until the nodes have come, but no other gang may count on them.
-		ch.Evictions = ch.Evictions[:evictions]
+		ch.DropEvictions(result.Victims...)
 		result = ch.Finder.evictLater(facts.Result{Purchase: result.Purchase, Progress: result.Progress}, result.Victims)
 	}
 	result.Reason, result.Holds, result.ETA = plan.WaitingForNodes, true, time.Time{}

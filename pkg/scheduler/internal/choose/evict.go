@@ -148,8 +148,6 @@ func (fi *Finder) EvictsTooMany(before int) bool {
 // recordEvictions records the victims that are evicted for a gang. placed is the item that takes their place. It is nil if the item also
 // depends on other capacity, such as new nodes, and improve then leaves these evictions alone.
 func (fi *Finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
-	before := len(fi.Evictions)
-	fi.Journal.Record(func() { fi.Evictions = fi.Evictions[:before] })
 	var reason message.Text
 	var last snapshot.Ground
 	for k, v := range victims {
@@ -157,7 +155,7 @@ func (fi *Finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*p
 		if k == 0 || ground != last { // A large gang may have thousands of victims with the same reason.
 			reason, last = explain.ForPreemptor(g, ground), ground
 		}
-		fi.Evictions = append(fi.Evictions, facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason, Ground: ground})
+		fi.RecordEviction(facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason, Ground: ground})
 	}
 }
 
@@ -176,10 +174,8 @@ func (fi *Finder) evictOwnElastic(item *queue.Item) facts.Result {
 	if err != nil || len(victims) == 0 || fi.EvictsTooMany(before) {
 		return facts.Result{} // The next decision tries again.
 	}
-	evictions := len(fi.Evictions)
-	fi.Journal.Record(func() { fi.Evictions = fi.Evictions[:evictions] })
 	for _, v := range victims {
-		fi.Evictions = append(fi.Evictions, facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
+		fi.RecordEviction(facts.Eviction{Victim: v, Reason: explain.ForOwnMinimum()})
 	}
 	found.Victims = victims
 	return found

@@ -19,7 +19,7 @@ import (
 // HoldPlaces adds the holds of the workloads that have lost pods, or are losing them to an interruption in this decision.
 func (hs *Holds) HoldPlaces() {
 	hs.places = slices.DeleteFunc(slices.Clone(hs.KeptPlaces), func(p *cluster.KeptPlace) bool { return len(p.Held.Pods) == 0 })
-	for _, e := range hs.Evictions {
+	for _, e := range hs.Evictions() {
 		if g := e.Gang; e.Interrupted && g.End == nil && !g.IsNeverRestarted {
 			loss, tariff := snapshot.Loss{Admission: snapshot.Admission{Queue: g.Queue}}, billing.NewTariff(hs.Snapshot)
 			for _, p := range e.Pods {
@@ -65,7 +65,7 @@ func (hs *Holds) stillOpen(p *cluster.KeptPlace, loss snapshot.Loss) snapshot.Lo
 // hasGivenWay reports whether the decision has chosen to stop the rest of a gang.
 func (hs *Holds) hasGivenWay(g *gang.Info) bool {
 	isInterrupted := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
-	return len(g.Running) > 0 && hs.Victims.OfGang[g.ID] >= len(g.Running) && !slices.ContainsFunc(hs.Evictions, isInterrupted)
+	return len(g.Running) > 0 && hs.Victims.OfGang[g.ID] >= len(g.Running) && !slices.ContainsFunc(hs.Evictions(), isInterrupted)
 }
 
 // heldAgainst returns the open losses for which an item that has just been charged has to leave room.

@@ -85,8 +85,8 @@ func (pr *Promises) MovingPods(g *gang.Info, group string) (n int) {
 			pods = append(pods, r.Unreplaced()...)
 		}
 	}
-	for k := 0; k < len(pr.Evictions) && pr.Victims.OfGang[g.ID] > 0; k++ {
-		if e := pr.Evictions[k]; e.Gang == g && e.Relocates {
+	for k := 0; k < len(pr.Evictions()) && pr.Victims.OfGang[g.ID] > 0; k++ {
+		if e := pr.Evictions()[k]; e.Gang == g && e.Relocates {
 			pods = append(pods, e.Pods...)
 		}
 	}

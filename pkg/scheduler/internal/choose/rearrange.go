@@ -38,7 +38,7 @@ const MaxRearrangedPods = 64
 // PromiseUnbound records the pods of a result that have a place on usable nodes, and are not bound.
 func (pr *Promises) PromiseUnbound(result *facts.Result) {
 	p := Promise{Item: result.Item, UpTo: placement.Terminating}
-	p.AwaitsOthersVictims = awaitsTermination(result) && result.Victims == nil && len(pr.Evictions) > 0
+	p.AwaitsOthersVictims = awaitsTermination(result) && result.Victims == nil && len(pr.Evictions()) > 0
 	if result.Reason == plan.Running {
 		p.UpTo = placement.Free
 	} else if !awaitsTermination(result) {
@@ -99,7 +99,7 @@ func (pr *Promises) Movable() []Promise {
 		return nil
 	}
 	promises := slices.DeleteFunc(slices.Clone(pr.Made), func(p Promise) bool { return pr.KeepsDestinations(p.Item.Gang) })
-	for _, e := range pr.Evictions {
+	for _, e := range pr.Evictions() {
 		if e.Relocates && e.Successors == nil {
 			promises = append(promises, Promise{Item: &queue.Item{Gang: e.Gang}, Pods: e.Pods, UpTo: placement.Terminating})
 		}

@@ -51,7 +51,7 @@ type Decision struct {
 	Budgets *limits.Budgets
 
 	Preemption preempt.Cluster
-	Evictions  []facts.Eviction
+	evictions  []facts.Eviction
 	// Reclaimable has the idle gangs that may lose their GPUs to any other gang, sorted by ID.
 	Reclaimable []*gang.Info
 	// Scheduled has the gangs that get free capacity in this decision, that get their minimum once other pods have terminated, or for

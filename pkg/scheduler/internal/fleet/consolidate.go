@@ -73,7 +73,7 @@ func (rn *renewer) isCheapToMove(p *snapshot.Pod) bool {
 
 // calm reports whether no gang could use free capacity, and no eviction, purchase, relocation or reservation is in progress.
 func (rn *renewer) calm() bool {
-	if len(rn.Evictions) > 0 || len(rn.Snapshot.CapacityRequests) > 0 ||
+	if len(rn.Evictions()) > 0 || len(rn.Snapshot.CapacityRequests) > 0 ||
 		len(rn.Snapshot.Relocations) > 0 || len(rn.Plan.Reservations) > 0 {
 		return false
 	}

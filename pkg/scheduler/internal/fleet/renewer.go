@@ -225,7 +225,7 @@ func (rn *renewer) move(e facts.Eviction) {
 		rn.Journal.Rollback(checkpoint)
 		return
 	}
-	rn.Evictions = append(rn.Evictions, e)
+	rn.RecordEviction(e)
 }
 
 // vacate empties a deleted node whose successor fits within the limits only afterwards. All other replicas of its services must serve, so
@@ -243,6 +243,6 @@ func (rn *renewer) vacate(r *renewal) {
 		return
 	}
 	for _, v := range r.parts {
-		rn.Evictions = append(rn.Evictions, facts.Eviction{Victim: v, Interrupted: true, Reason: explain.Interrupted(v.Gang, r.node)})
+		rn.RecordEviction(facts.Eviction{Victim: v, Interrupted: true, Reason: explain.Interrupted(v.Gang, r.node)})
 	}
 }

@@ -28,7 +28,7 @@ func (lv *limitsView) IsEvicted(p *snapshot.Pod) bool { return lv.Victims.IsEvic
 
 // IsEvictedFor relies on the victims of a search being recorded only when it has ended.
 func (lv *limitsView) IsEvictedFor(p *snapshot.Pod, id snapshot.GangID) bool {
-	return lv.IsEvicted(p) && !slices.ContainsFunc(lv.Evictions, func(e facts.Eviction) bool {
+	return lv.IsEvicted(p) && !slices.ContainsFunc(lv.Evictions(), func(e facts.Eviction) bool {
 		return e.Gang.ID == p.Gang && cmp.Or(e.Beneficiary, e.Gang).ID != id && slices.Contains(e.Pods, p)
 	})
 }

@@ -66,7 +66,7 @@ func (rc *recovery) stopBelowMinimum(o *facts.Outcome) {
 		return
 	}
 	if victim := rc.Preemption.EvictGang(o.Info); victim != nil {
-		rc.Evictions = append(rc.Evictions, facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
+		rc.RecordEviction(facts.Eviction{Victim: victim, Reason: explain.BelowMinimum(o.Info)})
 	}
 }
 
@@ -145,7 +145,7 @@ func (rc *recovery) replace(o *facts.Outcome) {
 	if len(started) == 1 {
 		e.Item = started[0].Item
 	}
-	rc.Evictions = append(rc.Evictions, e)
+	rc.RecordEviction(e)
 }
 
 // startInPlace places the waiting gangs that can start once a victim is gone. It returns nil if together they use less than the victim

@@ -30,7 +30,7 @@ func (rc *recovery) evictForCheckpoints() {
 			}
 			if victim := rc.Preemption.EvictChosen(g, func(p *snapshot.Pod) bool { return p.Node == n.Name }, true); victim != nil {
 				reason := explain.ToSaveWork(g, n)
-				rc.Evictions = append(rc.Evictions, facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
+				rc.RecordEviction(facts.Eviction{Victim: victim, Interrupted: true, Reason: reason})
 			}
 		}
 	}
@@ -61,7 +61,7 @@ func (rc *recovery) evictInterruptedFrom(n *snapshot.Node) {
 			continue
 		}
 		if victim := rc.Preemption.EvictChosen(g, hasToLeave, hasDeadline); victim != nil {
-			rc.Evictions = append(rc.Evictions, facts.Eviction{
+			rc.RecordEviction(facts.Eviction{
 				Victim:      victim,
 				Interrupted: true,
 				Reason:      explain.Interrupted(g, n),
@@ -85,6 +85,6 @@ func (rc *recovery) stopFailing() {
 			rc.Journal.Rollback(checkpoint)
 			continue
 		}
-		rc.Evictions = append(rc.Evictions, facts.Eviction{Victim: victim, Reason: explain.CannotStart(g)})
+		rc.RecordEviction(facts.Eviction{Victim: victim, Reason: explain.CannotStart(g)})
 	}
 }

@@ -28,10 +28,10 @@ func newImprover(tu *Turns) *improver {
 // victim of one gang may also leave enough capacity for the gangs before it. The test is the same for all three: the pods that have been
 // placed must still fit without it.
 func (im *improver) improve() {
-	if len(im.Evictions) > 1 && len(im.promises.Made) > 1 && choose.AreFew(im.promises.Made) {
+	if len(im.Evictions()) > 1 && len(im.promises.Made) > 1 && choose.AreFew(im.promises.Made) {
 		// The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come first.
-		whole := slices.DeleteFunc(slices.Clone(im.Evictions), func(e facts.Eviction) bool { return !e.Whole })
-		parts := slices.DeleteFunc(slices.Clone(im.Evictions), func(e facts.Eviction) bool { return e.Whole })
+		whole := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return !e.Whole })
+		parts := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return e.Whole })
 		for _, e := range append(whole, parts...) {
 			im.takeBackEviction(e)
 		}
@@ -73,9 +73,7 @@ func (im *improver) takeBackEviction(e facts.Eviction) {
 			return
 		}
 	}
-	before := im.Evictions
-	im.Journal.Record(func() { im.Evictions = before })
-	im.Evictions = slices.DeleteFunc(slices.Clone(im.Evictions), func(o facts.Eviction) bool { return o.Victim == e.Victim })
+	im.DropEvictions(e.Victim)
 	for _, r := range im.promises.ResultsOf(e.Item) {
 		r.Victims = slices.DeleteFunc(slices.Clone(r.Victims), func(v *preempt.Victim) bool { return v == e.Victim })
 		if len(r.Victims) == 0 {

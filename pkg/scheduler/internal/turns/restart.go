@@ -22,7 +22,7 @@ func (rc *recovery) restart(o *facts.Outcome, mayBuy bool) bool {
 	if !o.Restartable || !lacksCapacity(o) || rc.IsTruncated() {
 		return false
 	}
-	checkpoint, before, evictions := rc.Journal.Checkpoint(), rc.Victims.Evicted, len(rc.Evictions)
+	checkpoint, before, evictions := rc.Journal.Checkpoint(), rc.Victims.Evicted, len(rc.Evictions())
 	victim := rc.Preemption.EvictGang(o.Info)
 	var result facts.Result
 	if victim != nil && !rc.finder.EvictsTooMany(before) {
@@ -32,8 +32,10 @@ func (rc *recovery) restart(o *facts.Outcome, mayBuy bool) bool {
 		rc.Journal.Rollback(checkpoint)
 		return false
 	}
-	for k := evictions; k < len(rc.Evictions); k++ {
-		rc.Evictions[k].Beneficiary, rc.Evictions[k].Item = o.Info, nil
+	for _, e := range rc.Evictions()[evictions:] { // They were recorded for a stand-in of the gang.
+		e.Beneficiary, e.Item = o.Info, nil
+		rc.DropEvictions(e.Victim)
+		rc.RecordEviction(e)
 	}
 	if result.Reason == plan.WaitingForNodes && (result.Purchase == nil || !needsPendingPods(result.Purchase)) {
 		rc.Preemption.Spare(victim)
@@ -50,7 +52,7 @@ func (rc *recovery) restart(o *facts.Outcome, mayBuy bool) bool {
 	if result.Reason == plan.WaitingForPreemption {
 		rc.promises.Renew(o.Info, e.Successors)
 	}
-	rc.Evictions = append(rc.Evictions, e)
+	rc.RecordEviction(e)
 	return true
 }
 

@@ -17,10 +17,10 @@ func (wr *Writer) evictionSteps(removed map[string]bool) (steps []plan.Step) {
 		victim, beneficiary *gang.Info
 		relocates           bool
 	}
-	evictions := make([]plan.Evict, 0, len(wr.Evictions))
-	index := make(map[cause]int, len(wr.Evictions))
+	evictions := make([]plan.Evict, 0, len(wr.Evictions()))
+	index := make(map[cause]int, len(wr.Evictions()))
 	rayPods := map[cause][]*snapshot.Pod{}
-	for _, e := range wr.Evictions {
+	for _, e := range wr.Evictions() {
 		if e.Idle { // Idle gangs are never evicted. Their elastic workers are removed by a resize, which Ray may refuse.
 			if e.Whole {
 				steps = append(steps, suspensionOfIdle(e))

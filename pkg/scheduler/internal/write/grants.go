@@ -46,7 +46,7 @@ type removal struct {
 // removals returns, for each worker group, the evicted pods that can be removed by resizing the group.
 func (gr *grants) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
-	for _, e := range gr.Evictions {
+	for _, e := range gr.Evictions() {
 		g := e.Gang
 		if e.Whole || e.Destinations != nil || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.Now.Before(g.Ray.FieldConflictUntil) {
 			continue
@@ -79,7 +79,7 @@ func (gr *grants) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 			gr.Resizable[g.ID] = g
 		}
 	}
-	for _, e := range gr.Evictions {
+	for _, e := range gr.Evictions() {
 		if e.Gang.Ray.ReplicasOwner != snapshot.ReplicasOwnerNone {
 			gr.Resizable[e.Gang.ID] = e.Gang
 		}
@@ -98,7 +98,7 @@ func (gr *grants) resizeSteps() (steps []plan.Step, removed map[string]bool) {
 			steps = append(steps, step)
 			continue
 		}
-		if slices.ContainsFunc(gr.Evictions, func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
+		if slices.ContainsFunc(gr.Evictions(), func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == r.Gang }) {
 			continue // The whole gang is being evicted.
 		}
 		if removal := removals[workerGroup{r.Gang.GangID(), r.Name}]; removal != nil {
@@ -156,7 +156,7 @@ func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *wo
 		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
 	}
 	losesNode := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
-	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && slices.ContainsFunc(gr.Evictions, losesNode) {
+	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && slices.ContainsFunc(gr.Evictions(), losesNode) {
 		return nil // Only the next decision plans the successors, and a lower maxReplicas would delay them.
 	}
 	grant := workers.Grant{Gang: g.ID, Group: grp.Name, Replicas: grp.Workers.Replicas}

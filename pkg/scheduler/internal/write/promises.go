@@ -45,7 +45,7 @@ func (wr *Writer) wasServedWithoutStart(o *facts.Outcome) bool {
 		return false
 	}
 	isForIt := func(e facts.Eviction) bool { return e.Beneficiary == o.Info }
-	return wr.rules.Accounts.IsExempt(o.Info, nil, limits.SecondCheck) || slices.ContainsFunc(wr.Evictions, isForIt)
+	return wr.rules.Accounts.IsExempt(o.Info, nil, limits.SecondCheck) || slices.ContainsFunc(wr.Evictions(), isForIt)
 }
 
 // unboundPlaces returns the places of a gang in the order in which the next decision gives them to its pods.

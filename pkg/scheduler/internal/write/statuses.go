@@ -11,8 +11,8 @@ import (
 
 // writeStatuses adds the status of every gang to the plan. A gang that this decision has not considered keeps its previous status.
 func (wr *Writer) writeStatuses() {
-	for k, e := range wr.Evictions {
-		wr.Outcome(e.Gang).Eviction = &wr.Evictions[k]
+	for k, e := range wr.Evictions() {
+		wr.Outcome(e.Gang).Eviction = &wr.Evictions()[k]
 	}
 	for _, n := range wr.UnhealthyNodes {
 		for _, p := range n.Pods {
@@ -40,7 +40,7 @@ func (wr *Writer) writeStatuses() {
 		wr.Plan.Statuses[k] = g.Status
 	}
 	wr.HadUnhealthyGPUs = len(wr.UnhealthyNodes) > 0
-	for _, e := range wr.Evictions {
+	for _, e := range wr.Evictions() {
 		e.Gang.Status = nil // The next decision writes a new status, when the result of the eviction is known.
 	}
 }
@@ -92,7 +92,7 @@ func (wr *Writer) reportQueues() {
 
 // reportDisplacements adds to the plan who makes room for whom, so that later statuses can say so.
 func (wr *Writer) reportDisplacements() {
-	for k, e := range wr.Evictions {
+	for k, e := range wr.Evictions() {
 		if e.Beneficiary == nil {
 			continue
 		}
@@ -100,7 +100,7 @@ func (wr *Writer) reportDisplacements() {
 		for _, p := range e.Pods {
 			displacement.Pods = append(displacement.Pods, p.UID)
 		}
-		wr.Plan.Remedies.Displacements = append(slices.Grow(wr.Plan.Remedies.Displacements, len(wr.Evictions)-k), displacement)
+		wr.Plan.Remedies.Displacements = append(slices.Grow(wr.Plan.Remedies.Displacements, len(wr.Evictions())-k), displacement)
 	}
 }
 

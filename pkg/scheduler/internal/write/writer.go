@@ -198,7 +198,7 @@ func (wr *Writer) suspendClusters() {
 	for _, step := range steps {
 		s, _ := step.(plan.Suspend)
 		isSuspended := func(e facts.Eviction) bool { return e.Whole && e.Gang.Ref() == s.Gang }
-		if !slices.ContainsFunc(wr.Evictions, isSuspended) {
+		if !slices.ContainsFunc(wr.Evictions(), isSuspended) {
 			wr.Plan.Steps = append(wr.Plan.Steps, step)
 		}
 	}
