@@ -9,9 +9,11 @@ const (
 	Moved                        // They replace pods that capmgr has stopped because they fit elsewhere.
 	Successor                    // They take the place that their workload has kept.
 	LostWithNode                 // They replace pods whose node has failed or was drained.
-	Vacated                      // Other work has been evicted for them, or their gang has been resumed.
+	Vacated                      // Other work has been evicted for them.
+	Resumed                      // Their gang has been resumed.
 	Bought                       // Nodes have been bought for them.
-	Announced                    // KubeRay has been told to create them, or the cluster's autoscaler has been asked for their nodes.
+	Granted                      // KubeRay has been told to create them.
+	Requested                    // The cluster's autoscaler has been asked for their nodes.
 	Replica                      // They belong to a workload that never ends, and so could not wait for another gang's turn.
 
 	// NumStandings is the number of standings.
@@ -39,8 +41,10 @@ var exemptions = [NumStandings]Restriction{
 	Successor:    TurnHolds | PlaceHolds,
 	LostWithNode: SpentBudget | DeclaredCost,
 	Vacated:      DeclaredCost | SecondCheck | TurnHolds | PlaceHolds | Avoidance,
+	Resumed:      DeclaredCost | SecondCheck | TurnHolds | PlaceHolds | Avoidance,
 	Bought:       SecondCheck | TurnHolds | PlaceHolds,
-	Announced:    TurnHolds | PlaceHolds,
+	Granted:      TurnHolds | PlaceHolds,
+	Requested:    TurnHolds | PlaceHolds,
 	Replica:      TurnHolds,
 }
 

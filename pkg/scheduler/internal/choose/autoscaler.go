@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -77,7 +76,7 @@ func (ch *Chooser) findWay(part *queue.Item) facts.Result {
 	within, progress := rules.Simple, ch.Purchases[part.Gang.ID]
 	hasBought := progress != nil && part.Unit == nil
 	if hasBought {
-		within = ch.Rules.ScopeOf(decision.Purchased, part)
+		within = ch.Rules.ScopeOf(rules.Bought, part)
 	}
 	found := ch.cheapest(part, func(w rules.Way) bool { return rules.OnlyFree(w) || (within(w) && !w.AsksAutoscaler) }, facts.Result{})
 	if hasBought && found.Reason == plan.WaitingForNodes && found.Purchase == nil {

@@ -33,7 +33,7 @@ type Promises struct {
 }
 
 // KeepPromises puts the waiting pods of the gangs that have a claim on their promised nodes. A place that no longer fits is dropped.
-func (pr *Promises) KeepPromises(claimants []decision.Turn) {
+func (pr *Promises) KeepPromises(claimants []rules.Claimant) {
 	pr.findPromisedNodes()
 	for _, r := range pr.Snapshot.Relocations {
 		pr.keepForReplacements(r)
@@ -49,14 +49,14 @@ func (pr *Promises) KeepPromises(claimants []decision.Turn) {
 
 // KeepPromise puts back those pods of a gang that have no node in the model and are covered by a claim. Pods without a place get the nodes
 // that were bought for the gang, which is all that a new leader knows.
-func (pr *Promises) KeepPromise(g *gang.Info, c decision.Claim) {
+func (pr *Promises) KeepPromise(g *gang.Info, c rules.Claim) {
 	places := pr.placesOf(g)
 	if len(places) == 0 && !pr.Buyers[g.ID] {
 		return
 	}
 	minimum, elastic := pr.WaitingPods(g)
 	minimum, places = pr.putBack(minimum, places)
-	if c >= decision.Purchased { // These claims give elastic pods no right to the capacity that other gangs could use.
+	if c >= rules.Bought { // These claims give elastic pods no right to the capacity that other gangs could use.
 		places = slices.DeleteFunc(places, func(p place) bool { return !pr.BoughtFor(g, p.node.Node) })
 	}
 	elastic, _ = pr.putBack(elastic, places)

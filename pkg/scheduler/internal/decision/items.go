@@ -109,3 +109,12 @@ func (d *Decision) IsStalled(w *snapshot.WorkerGroup) bool {
 	}
 	return workers.IsStalled(w, d.Now)
 }
+
+// IsGranted reports whether capmgr has recently raised the replicas of a worker group to make room for this unit.
+func (d *Decision) IsGranted(g *gang.Info, u *gang.Unit) bool {
+	if u == nil || u.Replicas == 0 {
+		return false
+	}
+	w := g.Group(u.Group).Workers
+	return u.First < w.Replicas && d.Now.Before(w.LastScaleUp.Add(snapshot.PodCreationTimeout))
+}

@@ -1,9 +1,59 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
+
+// Waiting pods that are not new work have privileges. A claim lets a gang go before its queue's turn, and a standing frees an item from
+// some restrictions. A claim and a standing with the same name have the same ground.
+
+// Claim is the reason why a gang gets capacity before its queue's turn.
+type Claim int
+
+// Claims are served in the order of these constants.
+const (
+	Moved     Claim = iota // The gang was evicted because it fits elsewhere.
+	Vacated                // Other pods were evicted for the gang.
+	resumed                // capmgr has resumed the gang, and its pods are being created.
+	Needed                 // The gang runs with fewer pods than its minimum. The successors of lost pods share this claim.
+	Granted                // The gang was granted more workers, and they are being created.
+	Bought                 // Nodes have been bought for the gang.
+	requested              // The cluster's autoscaler has been asked for the gang's nodes.
+	Planned                // The last decision reserved capacity for the gang, or let it keep its turn.
+	Unclaimed
+)
+
+// Claimant is a gang with one of its claims.
+type Claimant struct {
+	Claim Claim
+	Gang  *gang.Info
+}
+
+// ClaimOf returns the strongest claim that a gang has.
+func (ru *Rules) ClaimOf(g *gang.Info) Claim {
+	switch {
+	case ru.Replacements[g]:
+		return Moved
+	case !g.VictimsEvictedAt.IsZero():
+		return Vacated
+	case !g.Ray.ResumedAt.IsZero() && !g.HasMinimum:
+		return resumed
+	case g.Place.IsHeld, ru.HasNoTurn(g), !g.HasMinimum && len(g.Running) > 0:
+		return Needed
+	case slices.ContainsFunc(g.Elastic, func(u gang.Unit) bool { return ru.IsGranted(g, &u) }):
+		return Granted
+	case ru.Purchases[g.ID] != nil:
+		return Bought
+	case !g.HasMinimum && ru.ExpectsNodes(g, nil):
+		return requested
+	case g.HasReservation:
+		return Planned
+	}
+	return Unclaimed
+}
 
 // IsExempt reports whether an item has a standing that frees it from a restriction. The unit is nil for the minimum of the gang.
 func (ac *Accounts) IsExempt(g *gang.Info, unit *gang.Unit, from limits.Restriction) bool {
@@ -28,11 +78,15 @@ func (ac *Accounts) hasStanding(g *gang.Info, unit *gang.Unit, standing limits.S
 		return ac.ReplacesLostPods(g, unit)
 	case limits.Vacated:
 		isNext := isMinimum || (g.HasMinimum && ac.HasPromisedPlace(g, unit))
-		return (isNext && !g.VictimsEvictedAt.IsZero()) || (isMinimum && !g.Ray.ResumedAt.IsZero())
+		return isNext && !g.VictimsEvictedAt.IsZero()
+	case limits.Resumed:
+		return isMinimum && !g.Ray.ResumedAt.IsZero()
 	case limits.Bought:
 		return isMinimum && ac.Buyers[g.ID]
-	case limits.Announced:
-		return ac.IsGranted(g, unit) || (isMinimum && ac.ExpectsNodes(g, nil))
+	case limits.Granted:
+		return ac.IsGranted(g, unit)
+	case limits.Requested:
+		return isMinimum && ac.ExpectsNodes(g, nil)
 	case limits.Replica:
 		return g.IsReplica()
 	}

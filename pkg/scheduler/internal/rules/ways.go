@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -173,14 +172,14 @@ func OnUsableNodes(w Way) bool { return Simple(w) && w.UpTo <= placement.Termina
 
 // ScopeOf returns the ways that a claim covers. These are the promised nodes, and other capacity that is free or on its way. A purchase
 // gives no right to start on other nodes, but its minimum may hold, buy and count on whatever it needs beside the new ones.
-func (ru *Rules) ScopeOf(c decision.Claim, item *queue.Item) Scope {
+func (ru *Rules) ScopeOf(c Claim, item *queue.Item) Scope {
 	g := item.Gang
 	if ru.HasNoTurn(g) {
 		return func(w Way) bool { return !w.Evicts && (w.Promised || Simple(w)) }
 	}
 	hasBought := item.Unit == nil && ru.Purchases[g.ID] != nil
-	hasReserved := item.Unit == nil && c == decision.Planned
-	isOverdue := c == decision.Planned && ru.PreemptionDelay(g) > 0 && ru.evictsFirst(item)
+	hasReserved := item.Unit == nil && c == Planned
+	isOverdue := c == Planned && ru.PreemptionDelay(g) > 0 && ru.evictsFirst(item)
 	isOverdue = isOverdue || (!hasBought && ru.CannotWait(item)) // A minimum keeps its nodes until startEarly has found victims.
 	return func(w Way) bool {
 		switch {
@@ -193,6 +192,6 @@ func (ru *Rules) ScopeOf(c decision.Claim, item *queue.Item) Scope {
 		case w.UpTo == placement.Booting:
 			return !isOverdue && (w.Promised || hasBought || hasReserved)
 		}
-		return w.Promised || (Simple(w) && c != decision.Purchased)
+		return w.Promised || (Simple(w) && c != Bought)
 	}
 }

@@ -8,17 +8,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // keepClaims puts the pods of the gangs that have a claim or a complete request on their promised nodes, and returns these gangs.
-func (tu *Turns) keepClaims(complete []*snapshot.CapacityRequest) (promised []decision.Turn) {
+func (tu *Turns) keepClaims(complete []*snapshot.CapacityRequest) (promised []rules.Claimant) {
 	promised, _ = tu.claimants()
 	for _, b := range complete {
 		if !b.Warm {
-			promised = append(promised, decision.Turn{Claim: decision.Purchased, Gang: tu.Gangs[b.Gang]})
+			promised = append(promised, rules.Claimant{Claim: rules.Bought, Gang: tu.Gangs[b.Gang]})
 		}
 	}
 	tu.promises.KeepPromises(promised)
@@ -27,7 +26,7 @@ func (tu *Turns) keepClaims(complete []*snapshot.CapacityRequest) (promised []de
 
 // scheduleClaims gives gangs the capacity that they have a claim to, and then drops the promises that are left. The gangs get anything
 // beyond that when it is their queue's turn.
-func (tu *Turns) scheduleClaims(promised []decision.Turn) {
+func (tu *Turns) scheduleClaims(promised []rules.Claimant) {
 	claimants, growing := tu.claimants()
 	for _, g := range growing {
 		if o := tu.Outcome(g); len(o.Elastic) > 0 {
@@ -46,7 +45,7 @@ func (tu *Turns) scheduleClaims(promised []decision.Turn) {
 }
 
 // claimants returns the claims in the order in which they are served, and the running gangs without a claim that may grow.
-func (tu *Turns) claimants() (turns []decision.Turn, growing []*gang.Info) {
+func (tu *Turns) claimants() (turns []rules.Claimant, growing []*gang.Info) {
 	if s := tu.Snapshot; len(tu.Started)+len(s.CapacityRequests)+len(s.Relocations)+len(s.Autoscaler.Waits) == 0 {
 		return nil, nil // No gang can have a claim, so the pass over all gangs is not needed.
 	}
@@ -54,30 +53,30 @@ func (tu *Turns) claimants() (turns []decision.Turn, growing []*gang.Info) {
 		if g.Settled || (tu.Outcomes[g] != nil && tu.Outcomes[g].Result.Holds) {
 			continue
 		}
-		switch c := tu.ClaimOf(g); {
-		case c < decision.Purchased && tu.Purchases[g.ID] != nil: // The gang's other pods still have a claim to the nodes that were bought for it.
-			turns = append(turns, decision.Turn{Claim: c, Gang: g}, decision.Turn{Claim: decision.Purchased, Gang: g})
-		case c != decision.Unclaimed:
-			turns = append(turns, decision.Turn{Claim: c, Gang: g})
+		switch c := tu.rules.ClaimOf(g); {
+		case c < rules.Bought && tu.Purchases[g.ID] != nil: // The gang's other pods still have a claim to the nodes that were bought for it.
+			turns = append(turns, rules.Claimant{Claim: c, Gang: g}, rules.Claimant{Claim: rules.Bought, Gang: g})
+		case c != rules.Unclaimed:
+			turns = append(turns, rules.Claimant{Claim: c, Gang: g})
 		case g.HasMinimum:
 			growing = append(growing, g)
 		}
 	}
-	slices.SortStableFunc(turns, func(a, b decision.Turn) int {
+	slices.SortStableFunc(turns, func(a, b rules.Claimant) int {
 		return cmp.Or(cmp.Compare(a.Claim, b.Claim), cmp.Compare(b.Gang.Priority, a.Gang.Priority), a.Gang.Created.Compare(b.Gang.Created))
 	})
 	return turns, growing
 }
 
 // satisfy gives a gang the capacity that it has a claim to. An item that finds none is tried again when it is its queue's turn.
-func (tu *Turns) satisfy(c decision.Claim, g *gang.Info) {
+func (tu *Turns) satisfy(c rules.Claim, g *gang.Info) {
 	o := tu.Outcome(g)
-	if c == decision.Purchased && tu.cannotUseBoughtNodes(g) {
+	if c == rules.Bought && tu.cannotUseBoughtNodes(g) {
 		tu.promises.LiftGang(g)
 		tu.reserveBoughtNodes(g)
 	} else {
 		for item := range tu.ItemsOf(g) {
-			if tu.satisfyItem(c, item) && c != decision.Purchased && c != decision.Granted && !tu.HasNoTurn(g) { // The other claims cover only one item.
+			if tu.satisfyItem(c, item) && c != rules.Bought && c != rules.Granted && !tu.HasNoTurn(g) { // The other claims cover only one item.
 				return
 			}
 		}
@@ -97,7 +96,7 @@ func (tu *Turns) cannotUseBoughtNodes(g *gang.Info) bool {
 }
 
 // satisfyItem gives one item the capacity that it has a claim to, and reports whether there is any.
-func (tu *Turns) satisfyItem(c decision.Claim, item *queue.Item) bool {
+func (tu *Turns) satisfyItem(c rules.Claim, item *queue.Item) bool {
 	g, o := item.Gang, tu.Outcome(item.Gang)
 	if part := tu.chooser.BindPart(item); part.Holds {
 		tu.record(part.Item, part)
@@ -106,13 +105,13 @@ func (tu *Turns) satisfyItem(c decision.Claim, item *queue.Item) bool {
 	if blocked := tu.rules.Blocked(item); blocked != nil {
 		tu.promises.Lift(item.Pods)
 		// If other work took the capacity of a partly bound gang during the pause after a failed start, it would lose its bound pods too.
-		pauses := c == decision.LostMembers && blocked.Cause == facts.StartFailed && item.Unit == nil
+		pauses := c == rules.Needed && blocked.Cause == facts.StartFailed && item.Unit == nil
 		if pauses && tu.chooser.Take(item, func(w rules.Way) bool { return rules.OnUsableNodes(w) && !w.Evicts }).Holds {
 			tu.promises.Renew(g, item.Pods)
 		}
 		return false
 	}
-	if c == decision.Granted && !tu.IsGranted(g, item.Unit) {
+	if c == rules.Granted && !tu.IsGranted(g, item.Unit) {
 		return false
 	}
 	var result facts.Result
@@ -128,23 +127,23 @@ func (tu *Turns) satisfyItem(c decision.Claim, item *queue.Item) bool {
 		return true
 	}
 	tu.promises.Lift(item.Pods)
-	if c == decision.Planned && result.OverBudget == nil {
+	if c == rules.Planned && result.OverBudget == nil {
 		tu.reserver.reserve(item)
-	} else if c <= decision.Vacated {
+	} else if c <= rules.Vacated {
 		o.AwaitsRoom = tu.finder.HoldRoom(item)
 	}
 	return false
 }
 
 // takeClaimed places an item in one of the ways that its claim covers.
-func (tu *Turns) takeClaimed(c decision.Claim, item *queue.Item) facts.Result {
-	if c == decision.Relocated && tu.promises.KeepsDestinations(item.Gang) {
+func (tu *Turns) takeClaimed(c rules.Claim, item *queue.Item) facts.Result {
+	if c == rules.Moved && tu.promises.KeepsDestinations(item.Gang) {
 		if result := tu.chooser.Take(item, func(w rules.Way) bool { return w == rules.Way{Promised: true} }); result.Holds {
 			return result
 		}
 	}
 	// A gang that was moved waits for its destinations. What is free before then may be the very node that it was to leave.
-	covers, waits := tu.rules.ScopeOf(c, item), c == decision.Relocated && tu.promises.IsStillOccupied(item)
+	covers, waits := tu.rules.ScopeOf(c, item), c == rules.Moved && tu.promises.IsStillOccupied(item)
 	return tu.chooser.Take(item, func(w rules.Way) bool { return covers(w) && (!waits || !rules.OnlyFree(w)) })
 }
 

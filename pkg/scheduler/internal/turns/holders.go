@@ -7,7 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -17,12 +17,12 @@ import (
 
 // isHolder reports whether a gang would lose no work if it gave up what a claim has just given it. A gang that is about to start had better
 // not do so than be evicted a moment later, unless its queue guarantees it a minimum runtime or a start.
-func (tu *Turns) isHolder(c decision.Claim, o *facts.Outcome) bool {
+func (tu *Turns) isHolder(c rules.Claim, o *facts.Outcome) bool {
 	isAboutToStart := len(o.Running) == 0 && o.Result.Holds && o.Result.Reason != plan.WaitingForNodes
-	if isAboutToStart && (c == decision.Planned || c == decision.Vacated || c == decision.LostMembers) {
+	if isAboutToStart && (c == rules.Planned || c == rules.Vacated || c == rules.Needed) {
 		return !guaranteesStart(tu.Queues.Of(o.Queue))
 	}
-	return (c < decision.Purchased && onlyHolds(o)) || onlyAwaitsAutoscaler(o)
+	return (c < rules.Bought && onlyHolds(o)) || onlyAwaitsAutoscaler(o)
 }
 
 func guaranteesStart(q *queue.Queue) bool { return q.MinRuntime > 0 || q.ReserveAfter > 0 }
@@ -174,7 +174,7 @@ func (tu *Turns) giveWay(o *facts.Outcome) {
 // reschedule gives a gang that has given way another turn. It may still fit beside the gang that outranked it.
 func (tu *Turns) reschedule(o *facts.Outcome) {
 	if tu.Purchases[o.ID] != nil {
-		tu.satisfy(decision.Purchased, o.Info)
+		tu.satisfy(rules.Bought, o.Info)
 	} else if o.HasMinimum {
 		tu.pushNextUnit(o)
 	}

@@ -166,7 +166,7 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 	switch {
 	case result.Holds:
 		rq.turns.record(item, result)
-		rq.promises.KeepPromise(g, decision.Purchased)
+		rq.promises.KeepPromise(g, rules.Bought)
 	case runs:
 		rq.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		return
