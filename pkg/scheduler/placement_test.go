@@ -11,53 +11,54 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestZones: the GPU pods of a gang run in one zone if possible.
 func TestZones(t *testing.T) {
 	cases := map[string]struct {
-		setup func(*testCluster)
+		setup func(*decidetest.Cluster)
 		want  []string
 	}{
 		"fullest zone with enough capacity": {
-			func(c *testCluster) {
-				c.addZone("a", 4, 1)
-				c.addZone("b", 2, 1)
-				c.addGang("g", "q", 50, 2, 2)
+			func(c *decidetest.Cluster) {
+				c.AddZone("a", 4, 1)
+				c.AddZone("b", 2, 1)
+				c.AddGang("g", "q", 50, 2, 2)
 			},
 			[]string{"bind gang/default/g: g-0 to node-04, g-1 to node-05"},
 		},
 		"zone of the running pods": {
-			func(c *testCluster) {
-				c.addZone("a", 4, 1)
-				c.addZone("b", 1, 1)
-				c.addGang("g", "q", 50, 1, 2, 0)
+			func(c *decidetest.Cluster) {
+				c.AddZone("a", 4, 1)
+				c.AddZone("b", 1, 1)
+				c.AddGang("g", "q", 50, 1, 2, 0)
 			},
 			[]string{"bind gang/default/g: g-1 to node-01"},
 		},
 		"several zones if none has enough capacity": {
-			func(c *testCluster) {
-				c.addZone("a", 1, 1)
-				c.addZone("b", 1, 1)
-				c.addGang("g", "q", 50, 2, 2)
+			func(c *decidetest.Cluster) {
+				c.AddZone("a", 1, 1)
+				c.AddZone("b", 1, 1)
+				c.AddGang("g", "q", 50, 2, 2)
 			},
 			[]string{"bind gang/default/g: g-0 to node-00, g-1 to node-01"},
 		},
 		"single zone required": {
-			func(c *testCluster) {
-				c.addZone("a", 1, 1)
-				c.addZone("b", 2, 2)
-				c.addGang("g", "q", 50, 3, 3).SingleZone = true
+			func(c *decidetest.Cluster) {
+				c.AddZone("a", 1, 1)
+				c.AddZone("b", 2, 2)
+				c.AddGang("g", "q", 50, 3, 3).SingleZone = true
 			},
 			[]string{"bind gang/default/g: g-0 to node-01, g-1 to node-01, g-2 to node-02"},
 		},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 			test.setup(c)
-			if diff := cmp.Diff(test.want, c.steps()); diff != "" {
+			if diff := cmp.Diff(test.want, c.Steps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
 		})
@@ -66,13 +67,13 @@ func TestZones(t *testing.T) {
 
 // TestReplaceLostPod: a gang that lost a pod gets free capacity before an older pending gang.
 func TestReplaceLostPod(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(2, 1)
-	c.addGang("new", "q", 50, 1, 1)
-	c.addGang("partial", "q", 50, 2, 2, 0)
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(2, 1)
+	c.AddGang("new", "q", 50, 1, 1)
+	c.AddGang("partial", "q", 50, 2, 2, 0)
 	want := []string{"bind gang/default/partial: partial-1 to node-01"}
-	if diff := cmp.Diff(want, c.steps()); diff != "" {
+	if diff := cmp.Diff(want, c.Steps()); diff != "" {
 		t.Errorf("unexpected steps (-want +got):\n%s", diff)
 	}
 }
@@ -82,59 +83,61 @@ func TestReplaceLostPod(t *testing.T) {
 func TestGangsBelowMinimum(t *testing.T) {
 	rolledBack := []string{"evict all pods of gang/default/g (queue q): g-0"}
 	replaced := []string{"evict all pods of gang/default/g (queue q) for gang/default/other: g-0"}
-	wasComplete := func(change func(*testCluster, *snapshot.Gang)) func(*testCluster, *snapshot.Gang) {
-		return func(c *testCluster, g *snapshot.Gang) {
+	wasComplete := func(change func(*decidetest.Cluster, *snapshot.Gang)) func(*decidetest.Cluster, *snapshot.Gang) {
+		return func(c *decidetest.Cluster, g *snapshot.Gang) {
 			g.WasComplete = true
 			change(c, g)
 		}
 	}
-	addOther := func(c *testCluster, _ *snapshot.Gang) { c.addGang("other", "q", 50, 1, 1) }
+	addOther := func(c *decidetest.Cluster, _ *snapshot.Gang) { c.AddGang("other", "q", 50, 1, 1) }
 	cases := map[string]struct {
-		change func(*testCluster, *snapshot.Gang)
+		change func(*decidetest.Cluster, *snapshot.Gang)
 		want   []string
 	}{
-		"grace period over": {func(*testCluster, *snapshot.Gang) {}, rolledBack},
+		"grace period over": {func(*decidetest.Cluster, *snapshot.Gang) {}, rolledBack},
 		"within the grace period": {
-			func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = noon.Add(-30 * time.Second) }, nil,
+			func(_ *decidetest.Cluster, g *snapshot.Gang) {
+				g.BelowMinimumSince = decidetest.Noon.Add(-30 * time.Second)
+			}, nil,
 		},
-		"minimum never reached": {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumSince = time.Time{} }, nil},
-		"negative grace period": {func(_ *testCluster, g *snapshot.Gang) { g.BelowMinimumGrace = -1 }, nil},
-		"non-preemptible":       {func(_ *testCluster, g *snapshot.Gang) { g.NonPreemptible = true }, rolledBack},
-		"finishing":             {func(_ *testCluster, g *snapshot.Gang) { g.Finishing = true }, nil},
-		"capacity free again": {func(c *testCluster, _ *snapshot.Gang) { c.addNodes(1, 1) },
+		"minimum never reached": {func(_ *decidetest.Cluster, g *snapshot.Gang) { g.BelowMinimumSince = time.Time{} }, nil},
+		"negative grace period": {func(_ *decidetest.Cluster, g *snapshot.Gang) { g.BelowMinimumGrace = -1 }, nil},
+		"non-preemptible":       {func(_ *decidetest.Cluster, g *snapshot.Gang) { g.NonPreemptible = true }, rolledBack},
+		"finishing":             {func(_ *decidetest.Cluster, g *snapshot.Gang) { g.Finishing = true }, nil},
+		"capacity free again": {func(c *decidetest.Cluster, _ *snapshot.Gang) { c.AddNodes(1, 1) },
 			[]string{"bind gang/default/g: g-1 to node-01"}},
-		"lost a pod":                  {wasComplete(func(*testCluster, *snapshot.Gang) {}), nil},
+		"lost a pod":                  {wasComplete(func(*decidetest.Cluster, *snapshot.Gang) {}), nil},
 		"lost a pod, and others wait": {wasComplete(addOther), replaced},
 		"lost a pod just now": {
-			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.BelowMinimumSince = noon }), nil,
+			wasComplete(func(c *decidetest.Cluster, g *snapshot.Gang) { addOther(c, g); g.BelowMinimumSince = decidetest.Noon }), nil,
 		},
 		"others cannot start either": {
-			wasComplete(func(c *testCluster, _ *snapshot.Gang) { c.addGang("other", "q", 50, 2, 2) }), nil,
+			wasComplete(func(c *decidetest.Cluster, _ *snapshot.Gang) { c.AddGang("other", "q", 50, 2, 2) }), nil,
 		},
-		"others would use less": {wasComplete(func(c *testCluster, _ *snapshot.Gang) {
-			other := c.addGang("other", "q", 50, 1, 1)
+		"others would use less": {wasComplete(func(c *decidetest.Cluster, _ *snapshot.Gang) {
+			other := c.AddGang("other", "q", 50, 1, 1)
 			other.Groups[0].Request.MilliGPU, other.Members[0].Request.MilliGPU = 500, 500
 		}), nil},
 		"its controller may replace the pod": {
-			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.Members = g.Members[:1] }), nil,
+			wasComplete(func(c *decidetest.Cluster, g *snapshot.Gang) { addOther(c, g); g.Members = g.Members[:1] }), nil,
 		},
-		"no pod replaces the lost one": {wasComplete(func(c *testCluster, g *snapshot.Gang) {
+		"no pod replaces the lost one": {wasComplete(func(c *decidetest.Cluster, g *snapshot.Gang) {
 			addOther(c, g)
-			g.Members, g.BelowMinimumSince = g.Members[:1], noon.Add(-time.Hour)
+			g.Members, g.BelowMinimumSince = g.Members[:1], decidetest.Noon.Add(-time.Hour)
 		}), replaced},
 		"non-preemptible, and others wait": {
-			wasComplete(func(c *testCluster, g *snapshot.Gang) { addOther(c, g); g.NonPreemptible = true }), nil,
+			wasComplete(func(c *decidetest.Cluster, g *snapshot.Gang) { addOther(c, g); g.NonPreemptible = true }), nil,
 		},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(1, 1)
-			g := c.addGang("g", "q", 50, 2, 2, 0)
-			g.BelowMinimumSince, g.BelowMinimumGrace = noon.Add(-2*time.Minute), time.Minute
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(1, 1)
+			g := c.AddGang("g", "q", 50, 2, 2, 0)
+			g.BelowMinimumSince, g.BelowMinimumGrace = decidetest.Noon.Add(-2*time.Minute), time.Minute
 			test.change(c, g)
-			if diff := cmp.Diff(test.want, c.steps()); diff != "" {
+			if diff := cmp.Diff(test.want, c.Steps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
 		})
@@ -188,17 +191,17 @@ func TestPlacementAgainstBruteForce(t *testing.T) {
 	var gaps []float64
 	for seed := range uint64(cases) {
 		r := rand.New(rand.NewPCG(seed, 1)) //nolint:gosec // repeatable, not secret
-		c := newTestCluster(t)
-		c.addQueue("q", "", unlimited, unlimited)
+		c := decidetest.New(t)
+		c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 		var capacity []int64
 		for range 1 + r.IntN(6) {
 			gpus := []int64{1, 2, 4, 8}[r.IntN(4)]
-			c.addNodes(1, gpus)
+			c.AddNodes(1, gpus)
 			capacity = append(capacity, gpus*1000)
 		}
 		for k := range 1 + r.IntN(5) {
 			n := 1 + r.IntN(4)
-			g := c.addGang(fmt.Sprintf("g%d", k), "q", 50, n, n)
+			g := c.AddGang(fmt.Sprintf("g%d", k), "q", 50, n, n)
 			size := []int64{1000, 1000, 2000, 4000}[r.IntN(4)]
 			for _, p := range g.Members {
 				p.Request.MilliGPU = size
@@ -208,7 +211,7 @@ func TestPlacementAgainstBruteForce(t *testing.T) {
 		}
 		best := bestInOrder(c.Gangs, capacity)
 		placed := int64(0)
-		for _, s := range c.decide().ReportedSteps() {
+		for _, s := range c.Decide().ReportedSteps() {
 			b, ok := s.(plan.Bind)
 			if !ok {
 				t.Fatalf("seed %d: unexpected step %s", seed, s)

@@ -10,6 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // reclaims are the topologies of KAI Scheduler's benchmarks for reclaim. Pods with one GPU fill nodes with eight.
@@ -22,17 +23,17 @@ var reclaims = map[string]struct {
 }
 
 func fullCluster(topology string, nodes int) *snapshot.Snapshot {
-	c := newTestCluster(nil)
-	c.addQueue("borrower", "", 0, unlimited)
-	c.addQueue("owner", "", 8*int64(nodes), unlimited)
-	c.addNodes(nodes, 8)
+	c := decidetest.New(nil)
+	c.AddQueue("borrower", "", 0, decidetest.Unlimited)
+	c.AddQueue("owner", "", 8*int64(nodes), decidetest.Unlimited)
+	c.AddNodes(nodes, 8)
 	var all []*snapshot.Gang
 	for k := range 8 * nodes {
-		all, c.Gangs = append(all, c.addGang(fmt.Sprint("running-", k), "borrower", 50, 1, 1, k%nodes)), nil
+		all, c.Gangs = append(all, c.AddGang(fmt.Sprint("running-", k), "borrower", 50, 1, 1, k%nodes)), nil
 	}
 	gangs, pods, gpus := reclaims[topology].waiting(nodes)
 	for k := range gangs {
-		g := c.addGang(fmt.Sprint("waiting-", k), "owner", 50, pods, pods)
+		g := c.AddGang(fmt.Sprint("waiting-", k), "owner", 50, pods, pods)
 		g.Groups[0].Request.MilliGPU = 1000 * gpus
 		for _, p := range g.Members {
 			p.Request = g.Groups[0].Request
@@ -49,8 +50,8 @@ func TestReclaimGrowsLinearly(t *testing.T) {
 	for name, topology := range reclaims {
 		t.Run(name, func(t *testing.T) {
 			work := func(nodes int) int64 {
-				p := scheduler.New(anyNodeFits{}).Decide(fullCluster(name, nodes))
-				if got, want := len(stepsOf[plan.Evict](p)), nodes*topology.evictedPerNode; got != want {
+				p := scheduler.New(decidetest.AnyNodeFits{}).Decide(fullCluster(name, nodes))
+				if got, want := len(decidetest.StepsOf[plan.Evict](p)), nodes*topology.evictedPerNode; got != want {
 					t.Fatalf("got %d evictions on %d nodes, want %d", got, nodes, want)
 				}
 				return p.Evaluated
@@ -68,7 +69,7 @@ func BenchmarkReclaim(b *testing.B) {
 			b.Run(fmt.Sprint(name, "/", nodes), func(b *testing.B) {
 				s := fullCluster(name, nodes)
 				for b.Loop() {
-					scheduler.New(anyNodeFits{}).Decide(s)
+					scheduler.New(decidetest.AnyNodeFits{}).Decide(s)
 				}
 			})
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // The levels of the tests' Topology.
@@ -26,9 +27,9 @@ const (
 var testLevels = []string{"block", "rack", corev1.LabelHostname}
 
 // addRack adds nodes with some GPUs each to a rack such as "a1", which is in block "a".
-func (c *testCluster) addRack(rack string, gpus ...int64) {
+func addRack(c *decidetest.Cluster, rack string, gpus ...int64) {
 	for _, n := range gpus {
-		c.addNodes(1, n)
+		c.AddNodes(1, n)
 		node := c.Nodes[len(c.Nodes)-1]
 		node.Class = rack
 		setLabels(node, map[string]string{"block": rack[:1], "rack": rack, corev1.LabelHostname: node.Name})
@@ -60,7 +61,7 @@ func addSubgroup(name string, required int, pods []*snapshot.Pod) {
 }
 
 // nodesOf returns the nodes of the pods that a plan binds, by UID.
-func (c *testCluster) nodesOf(p *plan.Plan) map[string]*snapshot.Node {
+func nodesOf(c *decidetest.Cluster, p *plan.Plan) map[string]*snapshot.Node {
 	nodes := map[string]*snapshot.Node{}
 	for _, step := range p.Steps {
 		if bind, is := step.(plan.Bind); is {
@@ -73,9 +74,9 @@ func (c *testCluster) nodesOf(p *plan.Plan) map[string]*snapshot.Node {
 }
 
 // racksOf decides, and returns the racks that the pods of a gang are bound to; "-" for a node without one.
-func (c *testCluster) racksOf(g *snapshot.Gang) string {
+func racksOf(c *decidetest.Cluster, g *snapshot.Gang) string {
 	var racks []string
-	nodes := c.nodesOf(c.decide())
+	nodes := nodesOf(c, c.Decide())
 	for _, p := range g.Members {
 		switch n := nodes[p.UID]; {
 		case n == nil:
@@ -88,11 +89,11 @@ func (c *testCluster) racksOf(g *snapshot.Gang) string {
 	return strings.Join(racks, " ")
 }
 
-func newRackCluster(t *testing.T, racks map[string][]int64) *testCluster {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
+func newRackCluster(t *testing.T, racks map[string][]int64) *decidetest.Cluster {
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 	for _, name := range slices.Sorted(maps.Keys(racks)) {
-		c.addRack(name, racks[name]...)
+		addRack(c, name, racks[name]...)
 	}
 	return c
 }
@@ -133,10 +134,10 @@ func TestTopologyPlacement(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRackCluster(t, test.racks)
-			c.addNodes(test.unlabeled, 8)
-			g := constrain(c.addGang("new", "q", 50, test.minimum, test.pods, test.on...),
+			c.AddNodes(test.unlabeled, 8)
+			g := constrain(c.AddGang("new", "q", 50, test.minimum, test.pods, test.on...),
 				test.required, test.preferred)
-			if got := c.racksOf(g); got != test.want {
+			if got := racksOf(c, g); got != test.want {
 				t.Errorf("got racks %q, want %q", got, test.want)
 			}
 		})
@@ -146,10 +147,10 @@ func TestTopologyPlacement(t *testing.T) {
 // TestSubgroupsInOneBlock: block a has enough GPUs, but not two racks with two of them.
 func TestSubgroupsInOneBlock(t *testing.T) {
 	c := newRackCluster(t, map[string][]int64{"a1": {3}, "a2": {1}, "b1": {2}, "b2": {1, 1, 1}})
-	g := constrain(c.addGang("new", "q", 50, 4, 4), byBlock, 0)
+	g := constrain(c.AddGang("new", "q", 50, 4, 4), byBlock, 0)
 	addSubgroup("x", byRack, g.Members[:2])
 	addSubgroup("y", byRack, g.Members[2:])
-	if got, want := c.racksOf(g), "b1 b1 b2 b2"; got != want {
+	if got, want := racksOf(c, g), "b1 b1 b2 b2"; got != want {
 		t.Errorf("got racks %q, want %q", got, want)
 	}
 }
@@ -169,11 +170,11 @@ func TestTopologyEviction(t *testing.T) {
 			c := newRackCluster(t, map[string][]int64{"a1": {1, 1}, "a2": {1, 1}})
 			for k, priority := range test.priorities {
 				if priority > 0 {
-					c.addGang(fmt.Sprint("low-", k), "q", priority, 1, 1, k)
+					c.AddGang(fmt.Sprint("low-", k), "q", priority, 1, 1, k)
 				}
 			}
-			constrain(c.addGang("new", "q", 50, 2, 2), byRack, 0)
-			if got := c.evictedGangs(); !slices.Equal(got, test.want) {
+			constrain(c.AddGang("new", "q", 50, 2, 2), byRack, 0)
+			if got := evictedGangs(c); !slices.Equal(got, test.want) {
 				t.Errorf("evicts %v, want %v", got, test.want)
 			}
 		})
@@ -183,9 +184,9 @@ func TestTopologyEviction(t *testing.T) {
 // TestTopologyReservation: the first free node is in a rack that is too small.
 func TestTopologyReservation(t *testing.T) {
 	c := newRackCluster(t, map[string][]int64{"a1": {1}, "a2": {1, 1}})
-	c.addGang("ends", "q", 100, 2, 2, 1, 2).ExpectedEnd = noon.Add(time.Hour)
-	constrain(c.addGang("new", "q", 50, 2, 2), byRack, 0)
-	got := c.decide().Reservations
+	c.AddGang("ends", "q", 100, 2, 2, 1, 2).ExpectedEnd = decidetest.Noon.Add(time.Hour)
+	constrain(c.AddGang("new", "q", 50, 2, 2), byRack, 0)
+	got := c.Decide().Reservations
 	if len(got) != 1 || !slices.Equal(got[0].Nodes, []string{"node-01", "node-02"}) {
 		t.Errorf("got reservations %+v, want the nodes of rack a2", got)
 	}
@@ -209,17 +210,17 @@ func TestTopologyPurchase(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newRackCluster(t, map[string][]int64{"a1": {1}, "a2": {2}})
-			setLabels(c.addNodeGroup("cheap", "a", 1, 1_000_000).Template, nil)
-			dear := c.addNodeGroup("dear", "a", 1, 2_000_000)
+			setLabels(c.AddNodeGroup("cheap", "a", 1, 1_000_000).Template, nil)
+			dear := c.AddNodeGroup("dear", "a", 1, 2_000_000)
 			dear.PlacementGroup = test.placementGroup
 			setLabels(dear.Template, map[string]string{"rack": "a1"})
-			c.setPurchaseLimits("q", nil)
-			constrain(c.addGang("new", "q", 50, test.pods, test.pods), 1, 0).Topology.Levels = []string{test.label}
-			steps := strings.Join(c.shortSteps(), "\n")
+			c.SetPurchaseLimits("q", nil)
+			constrain(c.AddGang("new", "q", 50, test.pods, test.pods), 1, 0).Topology.Levels = []string{test.label}
+			steps := strings.Join(c.ShortSteps(), "\n")
 			if !strings.HasPrefix(steps, test.launch) || (steps == "") != (test.launch == "") {
 				t.Errorf("got steps %q, want %q", steps, test.launch)
 			}
-			s := c.status("new")
+			s := c.Status("new")
 			if s.Reason != test.reason || !strings.Contains(s.Message.String(), test.mentions) {
 				t.Errorf("got %s: %q, want %s with %q", s.Reason, s.Message, test.reason, test.mentions)
 			}
@@ -236,10 +237,10 @@ func TestTopologyOfRandomGangs(t *testing.T) {
 	bound := 0
 	for seed := range uint64(500) {
 		c := randomRacks(t, rand.New(rand.NewPCG(seed, 0))) //nolint:gosec // a test
-		nodes := c.nodesOf(c.decide())
+		nodes := nodesOf(c, c.Decide())
 		bound += len(nodes)
 		for _, g := range c.Gangs {
-			if problem := c.topologyProblem(g, nodes); problem != "" {
+			if problem := topologyProblem(c, g, nodes); problem != "" {
 				t.Fatalf("seed %d: gang %s: %s", seed, g.Name, problem)
 			}
 		}
@@ -249,20 +250,20 @@ func TestTopologyOfRandomGangs(t *testing.T) {
 	}
 }
 
-func randomRacks(t *testing.T, r *rand.Rand) *testCluster {
+func randomRacks(t *testing.T, r *rand.Rand) *decidetest.Cluster {
 	c := newRackCluster(t, nil)
 	for range 2 + r.IntN(10) {
-		c.addRack(fmt.Sprintf("%c%d", 'a'+r.IntN(2), r.IntN(3)), 1+r.Int64N(4))
+		addRack(c, fmt.Sprintf("%c%d", 'a'+r.IntN(2), r.IntN(3)), 1+r.Int64N(4))
 	}
-	c.addNodes(r.IntN(2), 4)
+	c.AddNodes(r.IntN(2), 4)
 	for k := range c.Nodes {
 		if r.IntN(3) == 0 {
-			c.addGang(fmt.Sprint("old-", k), "q", 100, 1, 1, k)
+			c.AddGang(fmt.Sprint("old-", k), "q", 100, 1, 1, k)
 		}
 	}
 	for k := range 1 + r.IntN(4) {
 		minimum := 1 + r.IntN(5)
-		g := constrain(c.addGang(fmt.Sprint("new-", k), "q", 50, minimum, minimum+r.IntN(3)), r.IntN(4), r.IntN(4))
+		g := constrain(c.AddGang(fmt.Sprint("new-", k), "q", 50, minimum, minimum+r.IntN(3)), r.IntN(4), r.IntN(4))
 		if half := len(g.Members) / 2; half > 0 && r.IntN(2) == 0 {
 			addSubgroup("x", 1+r.IntN(3), g.Members[:half])
 			addSubgroup("y", 1+r.IntN(3), g.Members[half:])
@@ -272,7 +273,7 @@ func randomRacks(t *testing.T, r *rand.Rand) *testCluster {
 }
 
 // topologyProblem returns what is wrong with the pods of a gang that are bound to nodes, "" if nothing is.
-func (c *testCluster) topologyProblem(g *snapshot.Gang, nodes map[string]*snapshot.Node) string {
+func topologyProblem(c *decidetest.Cluster, g *snapshot.Gang, nodes map[string]*snapshot.Node) string {
 	domains := map[*snapshot.TopologyConstraint]string{}
 	for _, p := range g.Members {
 		for t := p.Topology; t != nil && nodes[p.UID] != nil; t = t.Parent {
@@ -315,20 +316,20 @@ func domainOf(n *snapshot.Node, t *snapshot.TopologyConstraint) string {
 // TestEvictionInOneZone: the two cheapest victims are in different zones.
 func TestEvictionInOneZone(t *testing.T) {
 	c := newRackCluster(t, nil)
-	c.addZone("a", 2, 1)
-	c.addZone("b", 2, 1)
+	c.AddZone("a", 2, 1)
+	c.AddZone("b", 2, 1)
 	for k, priority := range []int32{10, 90, 20, 30} {
-		c.addGang(fmt.Sprint("low-", k), "q", priority, 1, 1, k)
+		c.AddGang(fmt.Sprint("low-", k), "q", priority, 1, 1, k)
 	}
-	c.addGang("new", "q", 50, 2, 2).SingleZone = true
-	if got, want := c.evictedGangs(), []string{"low-2", "low-3"}; !slices.Equal(got, want) {
+	c.AddGang("new", "q", 50, 2, 2).SingleZone = true
+	if got, want := evictedGangs(c), []string{"low-2", "low-3"}; !slices.Equal(got, want) {
 		t.Errorf("evicts %v, want %v", got, want)
 	}
 }
 
 // evictedGangs decides, and returns the sorted names of the gangs that lose pods.
-func (c *testCluster) evictedGangs() (names []string) {
-	for _, step := range c.decide().Steps {
+func evictedGangs(c *decidetest.Cluster) (names []string) {
+	for _, step := range c.Decide().Steps {
 		if e, is := step.(plan.Evict); is {
 			names = append(names, e.Gang.Name)
 		}
@@ -345,19 +346,19 @@ func BenchmarkTopology(b *testing.B) {
 			b.Run(fmt.Sprintf("full=%v/required=%v", full, required > 0), func(b *testing.B) {
 				c := newRackCluster(nil, nil)
 				for k := range 64 {
-					c.addRack(fmt.Sprintf("%c%d", 'a'+k/8, k%8), slices.Repeat([]int64{4}, 16)...)
+					addRack(c, fmt.Sprintf("%c%d", 'a'+k/8, k%8), slices.Repeat([]int64{4}, 16)...)
 				}
 				for k := 0; full && k < len(c.Nodes); k++ {
-					c.addGang(fmt.Sprint("low-", k), "q", 10, 4, 4, k, k, k, k)
+					c.AddGang(fmt.Sprint("low-", k), "q", 10, 4, 4, k, k, k, k)
 				}
 				slices.SortFunc(c.Nodes, func(x, y *snapshot.Node) int { return strings.Compare(x.Name, y.Name) })
 				for k := range 50 {
-					if g := c.addGang(fmt.Sprint("new-", k), "q", 50, 32, 32); required > 0 {
+					if g := c.AddGang(fmt.Sprint("new-", k), "q", 50, 32, 32); required > 0 {
 						constrain(g, required, 0)
 					}
 				}
 				for b.Loop() {
-					c.decide()
+					c.Decide()
 				}
 			})
 		}

@@ -5,23 +5,24 @@ import (
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestWorkBudgetLeavesFreeCapacity: 100 gangs that do not fit use up the work budget. A small gang after them starts
 // all the same.
 func TestWorkBudgetLeavesFreeCapacity(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(20, 1)
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(20, 1)
 	for k := range 100 {
-		g := c.addGang(fmt.Sprintf("large%03d", k), "q", 75, 1, 1)
+		g := c.AddGang(fmt.Sprintf("large%03d", k), "q", 75, 1, 1)
 		g.Members[0].Request.MilliGPU = 2000 + int64(k)
 		g.PodSetHash = fmt.Sprint("large", k) // so that no result is reused
 		g.Members[0].Class = g.PodSetHash
 	}
-	c.addGang("small", "q", 50, 1, 1)
+	c.AddGang("small", "q", 50, 1, 1)
 	c.WorkBudget = 100
-	p := c.decide()
+	p := c.Decide()
 	if !p.Truncated {
 		t.Errorf("the plan is not truncated after %d evaluations", p.Evaluated)
 	}
@@ -34,18 +35,18 @@ func TestWorkBudgetLeavesFreeCapacity(t *testing.T) {
 // evaluations.
 func TestWorkIsLinear(t *testing.T) {
 	evaluated := func(nodes int) int64 {
-		c := newTestCluster(t)
-		c.addQueue("q", "", unlimited, unlimited)
-		c.addNodes(nodes, 1)
+		c := decidetest.New(t)
+		c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+		c.AddNodes(nodes, 1)
 		for k := range nodes {
-			c.addGang(fmt.Sprintf("running%04d", k), "q", 50, 1, 1, k)
+			c.AddGang(fmt.Sprintf("running%04d", k), "q", 50, 1, 1, k)
 		}
 		for k := range 5 {
-			g := c.addGang(fmt.Sprintf("pending%d", k), "q", 50, 1, 1)
+			g := c.AddGang(fmt.Sprintf("pending%d", k), "q", 50, 1, 1)
 			g.Members[0].Request.MilliGPU = int64(1+k%3) * 1000
 			g.PodSetHash = fmt.Sprint(g.Members[0].Request)
 		}
-		return c.decide().Evaluated
+		return c.Decide().Evaluated
 	}
 	if few, many := evaluated(50), evaluated(500); many > 11*few {
 		t.Errorf("got %d evaluations for 500 nodes and %d for 50", many, few)

@@ -1,4 +1,4 @@
-package scheduler_test
+package write_test
 
 import (
 	"fmt"
@@ -10,102 +10,103 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestWorkerGroups: capmgr sets the replicas of RayClusters to what fits, and the maxReplicas of those that Ray scales.
 func TestWorkerGroups(t *testing.T) {
 	const train, inference, xlarge = 50, 125, 1_006_000
 	cases := map[string]struct {
-		setup func(*testCluster)
+		setup func(*decidetest.Cluster)
 		want  []string
 	}{
 		"start with the workers that fit": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				c.addRayCluster("g", "q", train, 2, 4, 4)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				c.AddRayCluster("g", "q", train, 2, 4, 4)
 			},
 			[]string{"bind gang/default/g: g-0 to node-00, g-1 to node-01",
 				"scale group w of raycluster/default/g from 4 to 2, removing g-2, g-3: because of NoNodeFits"},
 		},
 		"scale up to the desired replicas": {
-			func(c *testCluster) {
-				c.addNodes(5, 1)
-				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(5, 1)
+				c.AddRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
 			[]string{"scale group w of raycluster/default/g from 2 to 4"},
 		},
 		"scale up to the limit of the queue": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Limit.MilliGPU = 3000
-				c.addNodes(5, 1)
-				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
+				c.AddNodes(5, 1)
+				c.AddRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
 			[]string{"scale group w of raycluster/default/g from 2 to 3"},
 		},
 		"replica with one of two pods": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				useTwoHosts(c.addRayCluster("g", "q", train, 2, 3, 2, 0, 1))
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				decidetest.UseTwoHosts(c.AddRayCluster("g", "q", train, 2, 3, 2, 0, 1))
 			},
 			nil,
 		},
 		"replica with both pods": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				useTwoHosts(c.addRayCluster("g", "q", train, 2, 4, 2, 0, 1))
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				decidetest.UseTwoHosts(c.AddRayCluster("g", "q", train, 2, 4, 2, 0, 1))
 			},
 			[]string{"bind gang/default/g: g-2 to node-02, g-3 to node-03"},
 		},
 		"replica with one of two pods bound": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				useTwoHosts(c.addRayCluster("g", "q", train, 2, 4, 2, 0, 1, 2))
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				decidetest.UseTwoHosts(c.AddRayCluster("g", "q", train, 2, 4, 2, 0, 1, 2))
 			},
 			[]string{"bind gang/default/g: g-3 to node-03"},
 		},
 		"capacity reserved until KubeRay creates the pods": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				g := c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
-				g.Groups[0].Workers.Replicas, g.Groups[0].Workers.LastScaleUp = 4, noon.Add(-time.Second)
-				c.addGang("late", "q", train, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 2, 4, 0, 1)
+				g.Groups[0].Workers.Replicas, g.Groups[0].Workers.LastScaleUp = 4, decidetest.Noon.Add(-time.Second)
+				c.AddGang("late", "q", train, 1, 1)
 			},
 			nil,
 		},
 		"reservation expires if KubeRay creates no pods": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				g := c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
-				g.Groups[0].Workers.Replicas, g.Groups[0].Workers.LastScaleUp = 4, noon.Add(-2*time.Minute)
-				c.addGang("late", "q", train, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 2, 4, 0, 1)
+				g.Groups[0].Workers.Replicas, g.Groups[0].Workers.LastScaleUp = 4, decidetest.Noon.Add(-2*time.Minute)
+				c.AddGang("late", "q", train, 1, 1)
 			},
 			[]string{"bind gang/default/late: late-0 to node-02"},
 		},
 		"purchase for the desired replicas": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				c.addNodeGroup("g5", "a", 1, xlarge)
-				c.setPurchaseLimits("q", nil)
-				c.addRayCluster("g", "q", train, 2, 2, 4, 0, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				c.AddNodeGroup("g5", "a", 1, xlarge)
+				c.SetPurchaseLimits("q", nil)
+				c.AddRayCluster("g", "q", train, 2, 2, 4, 0, 1)
 			},
 			[]string{"launch 2 nodes of g5 for default/g",
 				"scale group w of raycluster/default/g from 2 to 4"},
 		},
 		"opportunistic workers on free nodes only": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				c.addNodeGroup("g5", "a", 1, xlarge)
-				c.setPurchaseLimits("q", nil)
-				c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1).Ray.Opportunistic = true
-				c.addGang("late", "q", train, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				c.AddNodeGroup("g5", "a", 1, xlarge)
+				c.SetPurchaseLimits("q", nil)
+				c.AddRayCluster("g", "q", train, 2, 2, 2, 0, 1).Ray.Opportunistic = true
+				c.AddGang("late", "q", train, 1, 1)
 			},
 			[]string{"bind gang/default/late: late-0 to node-02",
 				"scale group w of raycluster/default/g from 2 to 3"},
 		},
 		"placement group that does not fit": {
-			func(c *testCluster) {
-				c.addNodes(4, 1)
-				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
 				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches =
 					true, &demand, []snapshot.Batch{{To: 5}}
@@ -113,9 +114,9 @@ func TestWorkerGroups(t *testing.T) {
 			nil,
 		},
 		"placement group that fits": {
-			func(c *testCluster) {
-				c.addNodes(5, 1)
-				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(5, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				demand := 5
 				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand, g.Groups[0].Workers.DemandBatches =
 					true, &demand, []snapshot.Batch{{To: 5}}
@@ -123,112 +124,112 @@ func TestWorkerGroups(t *testing.T) {
 			[]string{"scale group w of raycluster/default/g from 2 to 5"},
 		},
 		"reclaimed workers are named in the scale down": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Quota.MilliGPU = 1000
-				c.addQueue("z", "", 3, unlimited)
-				c.addNodes(4, 1)
-				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3)
-				c.addGang("entitled", "z", train, 2, 2)
+				c.AddQueue("z", "", 3, decidetest.Unlimited)
+				c.AddNodes(4, 1)
+				c.AddRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3)
+				c.AddGang("entitled", "z", train, 2, 2)
 			},
 			[]string{
 				"scale group w of raycluster/default/g from 4 to 2, removing g-3, g-2: for gang/default/entitled",
 			},
 		},
 		"replicas managed by another client": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Quota.MilliGPU = 1000
-				c.addQueue("z", "", 3, unlimited)
-				c.addNodes(4, 1)
-				c.addRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3).Ray.FieldConflictUntil = noon.Add(time.Minute)
-				c.addGang("entitled", "z", train, 2, 2)
+				c.AddQueue("z", "", 3, decidetest.Unlimited)
+				c.AddNodes(4, 1)
+				c.AddRayCluster("g", "q", train, 1, 4, 4, 0, 1, 2, 3).Ray.FieldConflictUntil = decidetest.Noon.Add(time.Minute)
+				c.AddGang("entitled", "z", train, 2, 2)
 			},
 			[]string{"evict 2 pods of gang/default/g (queue q) for gang/default/entitled: g-3, g-2"},
 		},
 		"RayCluster suspended for a higher priority": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				g := c.addRayCluster("g", "q", train, 2, 2, 2, 0, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 2, 2, 0, 1)
 				g.Ray.Suspendable = g.Ray.Cluster
-				c.addGang("serve", "q", inference, 1, 1)
+				c.AddGang("serve", "q", inference, 1, 1)
 			},
 			[]string{"suspend raycluster/default/g: for gang/default/serve",
 				"evict all pods of gang/default/g (queue q) for gang/default/serve: g-0, g-1"},
 		},
 		"suspended RayCluster that fits": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				suspended(c.addRayCluster("g", "q", train, 2, 0, 2))
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				decidetest.Suspended(c.AddRayCluster("g", "q", train, 2, 0, 2))
 			},
 			[]string{"resume raycluster/default/g"},
 		},
 		"suspended RayCluster that does not fit": {
-			func(c *testCluster) {
-				c.addNodes(1, 1)
-				suspended(c.addRayCluster("g", "q", train, 2, 0, 2))
+			func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				decidetest.Suspended(c.AddRayCluster("g", "q", train, 2, 0, 2))
 			},
 			nil,
 		},
 		"purchase for a suspended RayCluster": {
-			func(c *testCluster) {
-				c.addNodeGroup("g5", "a", 1, xlarge)
-				c.setPurchaseLimits("q", nil)
-				suspended(c.addRayCluster("g", "q", train, 2, 0, 2))
+			func(c *decidetest.Cluster) {
+				c.AddNodeGroup("g5", "a", 1, xlarge)
+				c.SetPurchaseLimits("q", nil)
+				decidetest.Suspended(c.AddRayCluster("g", "q", train, 2, 0, 2))
 			},
 			[]string{"launch 2 nodes of g5 for default/g"},
 		},
 		"RayCluster suspended by its user": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				suspended(c.addRayCluster("g", "q", train, 2, 0, 2)).Ray.SuspendedByCapmgr = false
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				decidetest.Suspended(c.AddRayCluster("g", "q", train, 2, 0, 2)).Ray.SuspendedByCapmgr = false
 			},
 			nil,
 		},
 		"capacity reserved for a resumed RayCluster": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				g := c.addRayCluster("g", "q", train, 2, 1, 2)
-				g.Groups[0].Workers.Replicas, g.Ray.ResumedAt = 2, noon.Add(-time.Second)
-				c.addGang("late", "q", train, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				g := c.AddRayCluster("g", "q", train, 2, 1, 2)
+				g.Groups[0].Workers.Replicas, g.Ray.ResumedAt = 2, decidetest.Noon.Add(-time.Second)
+				c.AddGang("late", "q", train, 1, 1)
 			},
 			nil,
 		},
 		"maxReplicas limited by free capacity": {
-			func(c *testCluster) {
-				c.addNodes(3, 1)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
+			func(c *decidetest.Cluster) {
+				c.AddNodes(3, 1)
+				c.AddRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
 				"set maxReplicas of group w of raycluster/default/g from 16 to 3: because of NoNodeFits",
 			},
 		},
 		"maxReplicas limited by the node group": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				c.addNodeGroup("g5", "a", 1, xlarge).Max = 2
-				c.setPurchaseLimits("q", nil)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				c.AddNodeGroup("g5", "a", 1, xlarge).Max = 2
+				c.SetPurchaseLimits("q", nil)
+				c.AddRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
 				"set maxReplicas of group w of raycluster/default/g from 16 to 4: because of ScalingLimitReached",
 			},
 		},
 		"maxReplicas limited by the queue": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Limit.MilliGPU = 3000
-				c.addNodes(9, 1)
-				c.addRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
+				c.AddNodes(9, 1)
+				c.AddRayCluster("g", "q", train, 1, 2, 2, 0, 1).Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 			},
 			[]string{
 				"set maxReplicas of group w of raycluster/default/g from 16 to 3: because of WaitingForQuota, q",
 			},
 		},
 		"upgrade of a RayService does not preempt the active RayCluster": {
-			func(c *testCluster) {
-				c.addNodes(1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
 				service := snapshot.ObjectRef{Kind: "RayService", UID: "s"}
-				c.addGang("old", "q", train, 1, 1, 0).RootOwner = service
+				c.AddGang("old", "q", train, 1, 1, 0).RootOwner = service
 				c.Gangs[0].Ray.ServesTraffic = true
-				surge := c.addGang("new", "q", train+1, 1, 1)
+				surge := c.AddGang("new", "q", train+1, 1, 1)
 				surge.RootOwner, surge.Ray.Surge = service, true
 			},
 			nil,
@@ -236,10 +237,10 @@ func TestWorkerGroups(t *testing.T) {
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 			test.setup(c)
-			if diff := cmp.Diff(test.want, c.shortSteps()); diff != "" {
+			if diff := cmp.Diff(test.want, c.ShortSteps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
 		})
@@ -248,14 +249,14 @@ func TestWorkerGroups(t *testing.T) {
 
 // TestWorkerGroupStatus: the status counts capacity that is reserved for pods that do not exist yet.
 func TestWorkerGroupStatus(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(5, 1)
-	c.addRayCluster("g", "q", 50, 2, 2, 4, 0, 1)
-	suspended(c.addRayCluster("h", "q", 50, 1, 0, 1))
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(5, 1)
+	c.AddRayCluster("g", "q", 50, 2, 2, 4, 0, 1)
+	decidetest.Suspended(c.AddRayCluster("h", "q", 50, 1, 0, 1))
 	var got []string
-	for _, v := range c.decide().Statuses {
-		got = append(got, fmt.Sprintf("%s %s [%s]", v.Gang.Name, v.Reason, factsIn(v.Message)))
+	for _, v := range c.Decide().Statuses {
+		got = append(got, fmt.Sprintf("%s %s [%s]", v.Gang.Name, v.Reason, decidetest.FactsIn(v.Message)))
 	}
 	want := []string{"g Running []", "h GangIncomplete []"} // No pod of g waits for any other reason.
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -265,13 +266,13 @@ func TestWorkerGroupStatus(t *testing.T) {
 
 // TestTenThousandSuspendedRayClusters: the three that fit are resumed, and the others get a reason.
 func TestTenThousandSuspendedRayClusters(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(3, 1)
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(3, 1)
 	for k := range 10_000 {
-		suspended(c.addEmptyRayCluster(fmt.Sprintf("j%05d", k)))
+		decidetest.Suspended(c.AddEmptyRayCluster(fmt.Sprintf("j%05d", k)))
 	}
-	p := c.decide()
+	p := c.Decide()
 	resumed := 0
 	for _, step := range p.ReportedSteps() {
 		if _, ok := step.(plan.Resume); ok {
@@ -291,15 +292,15 @@ func TestTenThousandSuspendedRayClusters(t *testing.T) {
 
 // A RayCluster that Ray's autoscaler has suspended because it was idle is not resumed, although it would fit.
 func TestRayClusterSuspendedWhenIdle(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(1, 4)
-	g := c.addRayCluster("rc", "q", 50, 1, 0, 1)
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(1, 4)
+	g := c.AddRayCluster("rc", "q", 50, 1, 0, 1)
 	g.Suspended, g.Ray.SuspendedWhenIdle = true, true
-	if steps := c.steps(); len(steps) > 0 {
+	if steps := c.Steps(); len(steps) > 0 {
 		t.Errorf("got steps %v, want none", steps)
 	}
-	if got := c.status("rc"); got.Reason != plan.Suspended || !strings.Contains(got.Advice.String(), "spec.idleSuspend") {
+	if got := c.Status("rc"); got.Reason != plan.Suspended || !strings.Contains(got.Advice.String(), "spec.idleSuspend") {
 		t.Errorf("got %q, want %s and the field that resumes it", got.Sentence(), plan.Suspended)
 	}
 }
@@ -310,15 +311,15 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 	for fact, change := range map[string]func(*snapshot.RayWorkload){
 		"10m": func(r *snapshot.RayWorkload) { r.IdleTermination.After = 10 * time.Minute },
 		"argocd-controller": func(r *snapshot.RayWorkload) {
-			r.FieldConflictUntil, r.FieldConflictManager = noon.Add(time.Minute), "argocd-controller"
+			r.FieldConflictUntil, r.FieldConflictManager = decidetest.Noon.Add(time.Minute), "argocd-controller"
 		},
 		"no token": func(r *snapshot.RayWorkload) { r.Status = &snapshot.RayStatus{Obstacle: "no token"} },
 	} {
-		c := newTestCluster(t)
-		c.addQueue("q", "", unlimited, unlimited)
-		c.addNodes(1, 4)
-		change(&c.addRayCluster("rc", "q", 50, 1, 1, 1, 0).Ray)
-		steps, got := c.steps(), c.status("rc")
+		c := decidetest.New(t)
+		c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+		c.AddNodes(1, 4)
+		change(&c.AddRayCluster("rc", "q", 50, 1, 1, 1, 0).Ray)
+		steps, got := c.Steps(), c.Status("rc")
 		if len(steps) > 0 || got.Reason != plan.Running || !strings.Contains(got.Sentence(), fact) {
 			t.Errorf("got steps %v and status %q, want no steps, and %s with %q", steps, got.Sentence(), plan.Running, fact)
 		}
@@ -329,21 +330,21 @@ func TestStatusNamesOtherWriters(t *testing.T) {
 func TestPreemptedWorkersOfRayAutoscaler(t *testing.T) {
 	for name, urgent := range map[string]bool{"are drained": false, "not for a non-preemptible gang": true} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(2, 1)
-			g := c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(2, 1)
+			g := c.AddRayCluster("rc", "q", 50, 1, 2, 2, 0, 1)
 			g.Ray.ReplicasOwner, g.Groups[0].Workers.MaxReplicas = snapshot.ReplicasOwnerRay, 2
 			for _, p := range g.Members {
 				p.RayNode = &snapshot.RayNode{ID: p.Name}
 			}
-			c.addGang("new", "q", 75, 1, 1).NonPreemptible = urgent
+			c.AddGang("new", "q", 75, 1, 1).NonPreemptible = urgent
 			evicted := 0
-			for _, step := range c.decide().Steps {
+			for _, step := range c.Decide().Steps {
 				switch s := step.(type) {
 				case plan.Evict:
 					evicted += len(s.Pods)
-					if drained := len(s.Drained) == 1 && s.Deadline.Equal(noon.Add(30*time.Second)); drained == urgent {
+					if drained := len(s.Drained) == 1 && s.Deadline.Equal(decidetest.Noon.Add(30*time.Second)); drained == urgent {
 						t.Errorf("drains %v until %s", s.Drained, s.Deadline)
 					}
 				case plan.SetMaxReplicas:
@@ -367,13 +368,13 @@ func TestPreemptedWorkerOfRayJob(t *testing.T) {
 		guesses   int
 	}{
 		"busy": {drain: plan.DrainPreempt, guesses: 1},
-		"idle": {idleSince: noon.Add(-time.Second), drain: plan.DrainIdle},
+		"idle": {idleSince: decidetest.Noon.Add(-time.Second), drain: plan.DrainIdle},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(2, 1)
-			g := c.addRayCluster("job", "q", 50, 1, 2, 2, 0, 1)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(2, 1)
+			g := c.AddRayCluster("job", "q", 50, 1, 2, 2, 0, 1)
 			g.Kind, g.Ray.Status = "RayJob", &snapshot.RayStatus{Fresh: true}
 			g.ID = g.Ref().GangID()
 			g.Groups[0].Template.Gang = g.ID
@@ -381,8 +382,8 @@ func TestPreemptedWorkerOfRayJob(t *testing.T) {
 			for _, p := range g.Members {
 				p.Gang, p.RayNode = g.ID, &snapshot.RayNode{ID: p.Name, IdleSince: tt.idleSince}
 			}
-			c.addGang("new", "q", 75, 1, 1)
-			decided := c.decide()
+			c.AddGang("new", "q", 75, 1, 1)
+			decided := c.Decide()
 			var drained []plan.RemovedWorker
 			for _, step := range decided.Steps {
 				if s, ok := step.(plan.Evict); ok {

@@ -1,4 +1,4 @@
-package scheduler_test
+package turns_test
 
 import (
 	"testing"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestReservedCapacity: free capacity goes to the first gang in queue order, except for what another gang needs beside
@@ -15,83 +16,83 @@ import (
 func TestReservedCapacity(t *testing.T) {
 	const train, first = 50, 75
 	cases := map[string]struct {
-		setup func(*testCluster)
+		setup func(*decidetest.Cluster)
 		want  []string
 	}{
 		"free node goes to the first gang in queue order": {
-			func(c *testCluster) {
-				c.addNodes(1, 1)
-				c.launchOnlyNodeFor(c.addGang("late", "q", train, 1, 1))
-				c.addGang("ahead", "q", first, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				c.LaunchOnlyNodeFor(c.AddGang("late", "q", train, 1, 1))
+				c.AddGang("ahead", "q", first, 1, 1)
 			},
 			[]string{"bind gang/default/ahead: ahead-0 to node-00"},
 		},
 		"free node goes to the first gang before pods above a minimum": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
-				c.launchOnlyNodeFor(c.addGang("late", "q", train, 1, 2, 0))
-				c.addGang("ahead", "q", first, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				c.LaunchOnlyNodeFor(c.AddGang("late", "q", train, 1, 2, 0))
+				c.AddGang("ahead", "q", first, 1, 1)
 			},
 			[]string{"bind gang/default/ahead: ahead-0 to node-01"},
 		},
 		"first gang uses a free node while its own boots": {
-			func(c *testCluster) {
-				c.addNodes(1, 1)
-				c.launchOnlyNodeFor(c.addGang("late", "q", first, 1, 1))
-				c.addGang("other", "q", train, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				c.LaunchOnlyNodeFor(c.AddGang("late", "q", first, 1, 1))
+				c.AddGang("other", "q", train, 1, 1)
 			},
 			[]string{"bind gang/default/late: late-0 to node-00"},
 		},
 		"free node reserved until the other node is ready": {
-			func(c *testCluster) {
-				c.addNodes(1, 1)
-				c.launchOnlyNodeFor(c.addGang("late", "q", train, 2, 2))
-				c.addGang("ahead", "q", first, 1, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				c.LaunchOnlyNodeFor(c.AddGang("late", "q", train, 2, 2))
+				c.AddGang("ahead", "q", first, 1, 1)
 			},
 			nil,
 		},
 		"capacity of evicted pods goes to the preemptor": {
-			func(c *testCluster) {
-				c.addNodes(3, 1)
-				c.addGang("elastic", "q", first, 1, 2, 0).VictimsEvictedAt = noon.Add(-time.Second)
-				c.addGang("partial", "q", train, 2, 2, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(3, 1)
+				c.AddGang("elastic", "q", first, 1, 2, 0).VictimsEvictedAt = decidetest.Noon.Add(-time.Second)
+				c.AddGang("partial", "q", train, 2, 2, 1)
 			},
 			[]string{"bind gang/default/elastic: elastic-1 to node-02"},
 		},
 		"quota in use by a pod that is being evicted": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Limit.MilliGPU = 1000
-				c.addNodes(1, 2)
-				terminating := c.addGang("terminating", "q", train, 1, 1, 0).Members[0]
+				c.AddNodes(1, 2)
+				terminating := c.AddGang("terminating", "q", train, 1, 1, 0).Members[0]
 				terminating.Terminating, terminating.EvictionRequested = true, true
-				c.addGang("waiting", "q", first, 1, 1)
+				c.AddGang("waiting", "q", first, 1, 1)
 			},
 			nil,
 		},
 		"limit used by a pod that is being deleted": {
-			func(c *testCluster) {
+			func(c *decidetest.Cluster) {
 				c.Queue("q").Limit.MilliGPU = 1000
-				c.addNodes(1, 2)
-				c.addGang("terminating", "q", train, 1, 1, 0).Members[0].Terminating = true
-				c.addGang("waiting", "q", first, 1, 1)
+				c.AddNodes(1, 2)
+				c.AddGang("terminating", "q", train, 1, 1, 0).Members[0].Terminating = true
+				c.AddGang("waiting", "q", first, 1, 1)
 			},
 			nil,
 		},
 		"node to which a bind was refused": {
-			func(c *testCluster) {
-				c.addNodes(2, 1)
+			func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
 				c.Nodes[0].RefusedBind = true
-				c.addGang("waiting", "q", first, 1, 1)
+				c.AddGang("waiting", "q", first, 1, 1)
 			},
 			[]string{"bind gang/default/waiting: waiting-0 to node-01"},
 		},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 			test.setup(c)
-			if diff := cmp.Diff(test.want, c.shortSteps()); diff != "" {
+			if diff := cmp.Diff(test.want, c.ShortSteps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
 		})
@@ -101,14 +102,14 @@ func TestReservedCapacity(t *testing.T) {
 // TestNoReservationAboveQueueLimit: the first gang exceeds the limit of its queue, so that capacity is reserved for the
 // next one.
 func TestNoReservationAboveQueueLimit(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", 2, 2)
-	c.addNodes(2, 1)
-	c.addGang("run", "q", 75, 1, 1, 0).ExpectedEnd = noon.Add(time.Hour)
-	c.addGang("big", "q", 75, 3, 3)
-	c.addGang("pair", "q", 50, 2, 2)
+	c := decidetest.New(t)
+	c.AddQueue("q", "", 2, 2)
+	c.AddNodes(2, 1)
+	c.AddGang("run", "q", 75, 1, 1, 0).ExpectedEnd = decidetest.Noon.Add(time.Hour)
+	c.AddGang("big", "q", 75, 3, 3)
+	c.AddGang("pair", "q", 50, 2, 2)
 	var got []string
-	for _, r := range c.decide().Reservations {
+	for _, r := range c.Decide().Reservations {
 		got = append(got, r.Gang.Name)
 	}
 	if diff := cmp.Diff([]string{"pair"}, got); diff != "" {
@@ -120,9 +121,9 @@ func TestNoReservationAboveQueueLimit(t *testing.T) {
 // free one only if it does not delay the first.
 func TestBackfill(t *testing.T) {
 	const train, build = 50, 100
-	hour := noon.Add(time.Hour)
+	hour := decidetest.Noon.Add(time.Hour)
 	type backfill struct {
-		*testCluster
+		*decidetest.Cluster
 		run, pair, late *snapshot.Gang
 	}
 	cases := map[string]struct {
@@ -157,12 +158,12 @@ func TestBackfill(t *testing.T) {
 		},
 		"not preemptible from the queue of the reservation": {
 			func(c *backfill) {
-				c.addQueue("z", "", unlimited, unlimited).Priority = 50 // comes after queue q
+				c.AddQueue("z", "", decidetest.Unlimited, decidetest.Unlimited).Priority = 50 // comes after queue q
 				c.late.Queue, c.late.Priority, c.late.NonPreemptible = "z", train, false
 			}, nil, []string{"reserve node-00, node-01 for gang/default/pair, which starts at 13:00:00 UTC"},
 		},
 		"enough nodes for both": {
-			func(c *backfill) { c.addNodes(1, 1) },
+			func(c *backfill) { c.AddNodes(1, 1) },
 			[]string{"bind gang/default/pair: pair-0 to node-01, pair-1 to node-02"},
 			[]string{"reserve node-00 for gang/default/late, which starts at 13:00:00 UTC"},
 		},
@@ -181,27 +182,31 @@ func TestBackfill(t *testing.T) {
 		"start of the first gang unknown": {
 			func(c *backfill) {
 				c.run.ExpectedEnd = time.Time{}
-				c.pair.Created = noon.Add(-5 * time.Minute)
-				c.late.Created = noon.Add(-time.Minute)
+				c.pair.Created = decidetest.Noon.Add(-5 * time.Minute)
+				c.late.Created = decidetest.Noon.Add(-time.Minute)
 			},
 			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
 		},
 		"running gang is a little overdue": {
-			func(c *backfill) { c.run.ExpectedEnd, c.late.ExpectedRuntime = noon.Add(-10*time.Minute), time.Minute },
+			func(c *backfill) {
+				c.run.ExpectedEnd, c.late.ExpectedRuntime = decidetest.Noon.Add(-10*time.Minute), time.Minute
+			},
 			nil, []string{"reserve node-00, node-01 for gang/default/pair, until 12:05:00 UTC"},
 		},
 		"long gang is overdue by a small part of its runtime": {
-			func(c *backfill) { c.run.ExpectedEnd, c.run.ExpectedRuntime = noon.Add(-time.Hour), 24*time.Hour },
+			func(c *backfill) {
+				c.run.ExpectedEnd, c.run.ExpectedRuntime = decidetest.Noon.Add(-time.Hour), 24*time.Hour
+			},
 			nil, []string{"reserve node-00, node-01 for gang/default/pair, until 13:00:00 UTC"},
 		},
 		"running gang is long overdue": {
-			func(c *backfill) { c.run.ExpectedEnd = noon.Add(-15 * time.Minute) },
+			func(c *backfill) { c.run.ExpectedEnd = decidetest.Noon.Add(-15 * time.Minute) },
 			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
 		},
 		"reserveAfter has passed": {
 			func(c *backfill) {
 				c.run.ExpectedEnd, c.run.NonPreemptible = time.Time{}, false
-				c.pair.Created = noon.Add(-time.Hour)
+				c.pair.Created = decidetest.Noon.Add(-time.Hour)
 				c.Queue("q").ReserveAfter, c.Queue("q").ReserveFor = time.Hour, 15*time.Minute
 			},
 			nil, []string{"reserve node-00, node-01 for gang/default/pair, until 12:15:00 UTC"},
@@ -209,7 +214,7 @@ func TestBackfill(t *testing.T) {
 		"reserveFor has passed": {
 			func(c *backfill) {
 				c.run.ExpectedEnd, c.run.NonPreemptible = time.Time{}, false
-				c.pair.Created = noon.Add(-75 * time.Minute)
+				c.pair.Created = decidetest.Noon.Add(-75 * time.Minute)
 				c.Queue("q").ReserveAfter, c.Queue("q").ReserveFor = time.Hour, 15*time.Minute
 			},
 			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
@@ -217,7 +222,7 @@ func TestBackfill(t *testing.T) {
 		"first gang cannot start": {
 			func(c *backfill) {
 				c.run.ExpectedEnd = time.Time{}
-				c.pair.Created = noon.Add(-time.Hour)
+				c.pair.Created = decidetest.Noon.Add(-time.Hour)
 				c.Queue("q").ReserveAfter, c.Queue("q").ReserveFor = time.Hour, 15*time.Minute
 			},
 			[]string{"bind gang/default/late: late-0 to node-01"}, nil,
@@ -225,20 +230,20 @@ func TestBackfill(t *testing.T) {
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := &backfill{testCluster: newTestCluster(t)}
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(2, 1)
-			c.run = c.addGang("run", "q", build, 1, 1, 0)
+			c := &backfill{Cluster: decidetest.New(t)}
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(2, 1)
+			c.run = c.AddGang("run", "q", build, 1, 1, 0)
 			c.run.ExpectedEnd = hour
-			c.pair = c.addGang("pair", "q", build, 2, 2)
-			c.late = c.addGang("late", "q", build, 1, 1)
+			c.pair = c.AddGang("pair", "q", build, 2, 2)
+			c.late = c.AddGang("late", "q", build, 1, 1)
 			c.late.PodSetHash = "late"
 			test.change(c)
 			var reservations []string
-			for _, r := range c.decide().Reservations {
-				reservations = append(reservations, r.Describe(noon))
+			for _, r := range c.Decide().Reservations {
+				reservations = append(reservations, r.Describe(decidetest.Noon))
 			}
-			if diff := cmp.Diff(test.want, c.steps()); diff != "" {
+			if diff := cmp.Diff(test.want, c.Steps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
 			if diff := cmp.Diff(test.reservations, reservations); diff != "" {
@@ -250,19 +255,19 @@ func TestBackfill(t *testing.T) {
 
 // TestReservationStatus: the status says when a gang with a reservation starts.
 func TestReservationStatus(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("q", "", unlimited, unlimited)
-	c.addNodes(2, 1)
-	c.addGang("run", "q", 100, 1, 1, 0).ExpectedEnd = noon.Add(time.Hour)
-	c.addGang("pair", "q", 100, 2, 2)
-	c.addGang("next", "q", 100, 2, 2)
-	if v := c.status("pair"); v.Reason != plan.NoNodeFits ||
-		factsIn(v.NextAction) != "node-00, node-01, gang/default/run" ||
-		!v.ETA.Equal(noon.Add(time.Hour)) || !v.Reserved.Equal(v.ETA) {
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	c.AddNodes(2, 1)
+	c.AddGang("run", "q", 100, 1, 1, 0).ExpectedEnd = decidetest.Noon.Add(time.Hour)
+	c.AddGang("pair", "q", 100, 2, 2)
+	c.AddGang("next", "q", 100, 2, 2)
+	if v := c.Status("pair"); v.Reason != plan.NoNodeFits ||
+		decidetest.FactsIn(v.NextAction) != "node-00, node-01, gang/default/run" ||
+		!v.ETA.Equal(decidetest.Noon.Add(time.Hour)) || !v.Reserved.Equal(v.ETA) {
 		t.Errorf("unexpected status of the gang with a reservation: %+v", v)
 	}
-	v := c.status("next")
-	if !v.ETA.IsZero() || !v.Reserved.IsZero() || factsIn(v.NextAction) != "q" {
+	v := c.Status("next")
+	if !v.ETA.IsZero() || !v.Reserved.IsZero() || decidetest.FactsIn(v.NextAction) != "q" {
 		t.Errorf("unexpected status of the gang without a reservation: %+v", v)
 	}
 }

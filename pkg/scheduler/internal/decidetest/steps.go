@@ -1,4 +1,4 @@
-package scheduler_test
+package decidetest
 
 import (
 	"slices"
@@ -12,8 +12,8 @@ import (
 // The functions in this file take the wording out of messages and steps. Package explain tests the sentences, so that
 // rewording one changes no test here.
 
-// factsIn returns the reasons and the names of workloads, queues and nodes that a message mentions, in their order.
-func factsIn(text message.Text) string {
+// FactsIn returns the reasons and the names of workloads, queues and nodes that a message mentions, in their order.
+func FactsIn(text message.Text) string {
 	var facts []string
 	for _, span := range text.Spans(nil) {
 		if span.Object != (message.Object{}) {
@@ -75,7 +75,7 @@ func because(reason message.Text, beneficiaries ...snapshot.ObjectRef) message.T
 	if len(names) > 0 {
 		return message.Format("for %s", message.List(names...))
 	}
-	if facts := factsIn(reason); facts != "" {
+	if facts := FactsIn(reason); facts != "" {
 		return message.Plain("because of " + facts)
 	}
 	return message.Text{}

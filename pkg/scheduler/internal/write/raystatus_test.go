@@ -1,4 +1,4 @@
-package scheduler_test
+package write_test
 
 import (
 	"slices"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // withAutoscaler hands the replicas of a RayCluster to Ray's autoscaler, whose program has a use for some number of them.
@@ -18,8 +19,8 @@ func withAutoscaler(g *snapshot.Gang, demand int) *snapshot.Gang {
 }
 
 // upgradeTo adds the cluster that serves the requests of a RayService on the first node, and makes g its successor.
-func (c *testCluster) upgradeTo(g *snapshot.Gang) {
-	old := c.addRayCluster("old", "q", 125, 1, 1, 1, 0)
+func upgradeTo(c *decidetest.Cluster, g *snapshot.Gang) {
+	old := c.AddRayCluster("old", "q", 125, 1, 1, 1, 0)
 	old.RootOwner, old.Ray.ServesTraffic = snapshot.ObjectRef{Kind: "RayService", UID: "s"}, true
 	g.RootOwner, g.Ray.Surge = old.RootOwner, true
 }
@@ -28,91 +29,91 @@ func (c *testCluster) upgradeTo(g *snapshot.Gang) {
 func TestStatusOfRayClusters(t *testing.T) {
 	const xlarge = 1_006_000
 	for name, test := range map[string]struct {
-		setup        func(*testCluster)
+		setup        func(*decidetest.Cluster)
 		want, absent []string
 	}{
 		"opportunistic workers that find no capacity": {
-			setup: func(c *testCluster) {
-				c.addNodes(1, 1)
-				g := c.addRayCluster("rc", "q", 50, 1, 1, 1, 0)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				g := c.AddRayCluster("rc", "q", 50, 1, 1, 1, 0)
 				g.Ray.Opportunistic, g.Groups[0].Workers.RayDemand = true, new(3)
 			},
 			want: []string{"3 replicas", "1 GPU", "raise replicas"},
 		},
 		"opportunistic workers for which no use is known": {
-			setup: func(c *testCluster) {
-				c.addNodes(1, 1)
-				c.addRayCluster("rc", "q", 50, 1, 1, 1, 0).Ray.Opportunistic = true
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				c.AddRayCluster("rc", "q", 50, 1, 1, 1, 0).Ray.Opportunistic = true
 			},
 			absent: []string{"replicas"},
 		},
 		"a limit on nodes of which none exist": {
-			setup: func(c *testCluster) {
-				c.addNodes(1, 1)
-				c.addNodeGroup("g5", "a", 1, xlarge).Max = 2
-				c.setPurchaseLimits("q", nil)
-				withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 1, 1, 0), 4)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(1, 1)
+				c.AddNodeGroup("g5", "a", 1, xlarge).Max = 2
+				c.SetPurchaseLimits("q", nil)
+				withAutoscaler(c.AddRayCluster("rc", "q", 50, 1, 1, 1, 0), 4)
 			},
 			want: []string{"4 replicas", "g5 may have at most 2 nodes"}, absent: []string{"has 2"},
 		},
 		"a limit of the queue that is not used up yet": {
-			setup: func(c *testCluster) {
-				c.addNodes(4, 1)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(4, 1)
 				c.Queue("q").Limit.MilliGPU = 3000
-				withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 1, 1, 0), 4)
+				withAutoscaler(c.AddRayCluster("rc", "q", 50, 1, 1, 1, 0), 4)
 			},
 			want: []string{"limited to 3 GPUs"}, absent: []string{"3 of 3"},
 		},
 		"a worker of Ray's autoscaler that is drained for another gang": {
-			setup: func(c *testCluster) {
-				c.addNodes(2, 1)
-				g := withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 2, 2, 0, 1), 2)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				g := withAutoscaler(c.AddRayCluster("rc", "q", 50, 1, 2, 2, 0, 1), 2)
 				g.Members[1].Terminating, g.Members[1].EvictionRequested = true, true
-				g.LostPods = snapshot.RecentPreemption{Other: "gang/default/urgent", Pods: 1, At: noon}
-				c.addGang("urgent", "q", 75, 1, 1).VictimsEvictedAt = noon.Add(-time.Second)
+				g.LostPods = snapshot.RecentPreemption{Other: "gang/default/urgent", Pods: 1, At: decidetest.Noon}
+				c.AddGang("urgent", "q", 75, 1, 1).VictimsEvictedAt = decidetest.Noon.Add(-time.Second)
 			},
 			want: []string{"default/urgent"},
 		},
 		"an upgrade at the limit of the queue": {
-			setup: func(c *testCluster) {
-				c.addNodes(3, 1)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(3, 1)
 				c.Queue("q").Limit.MilliGPU = 2000
-				c.upgradeTo(c.addRayCluster("rc", "q", 50, 2, 2, 2))
+				upgradeTo(c, c.AddRayCluster("rc", "q", 50, 2, 2, 2))
 			},
 			want: []string{"waits for itself", "default/old", "gpu.limit", "3 GPUs"}, absent: []string{"other work"},
 		},
 		"an upgrade with Ray's autoscaler at the limit of the queue": {
-			setup: func(c *testCluster) {
-				c.addNodes(3, 1)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(3, 1)
 				c.Queue("q").Limit.MilliGPU = 2000
-				g := withAutoscaler(c.addRayCluster("rc", "q", 50, 1, 1, 1, 1), 2)
+				g := withAutoscaler(c.AddRayCluster("rc", "q", 50, 1, 1, 1, 1), 2)
 				g.Ray.Status = &snapshot.RayStatus{Fresh: true, HasPendingDemand: true}
-				c.upgradeTo(g)
+				upgradeTo(c, g)
 			},
 			want: []string{"waits for itself", "default/old", "gpu.limit", "3 GPUs"},
 		},
 		"an upgrade that fits when other work ends": {
-			setup: func(c *testCluster) {
-				c.addNodes(3, 1)
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(3, 1)
 				c.Queue("q").Limit.MilliGPU = 2000
-				c.addGang("other", "q", 50, 1, 1, 1)
-				c.upgradeTo(c.addRayCluster("rc", "q", 50, 1, 1, 1))
+				c.AddGang("other", "q", 50, 1, 1, 1)
+				upgradeTo(c, c.AddRayCluster("rc", "q", 50, 1, 1, 1))
 			},
 			want: []string{"other work"}, absent: []string{"waits for itself"},
 		},
 		"an upgrade without a free node": {
-			setup: func(c *testCluster) {
-				c.addNodes(2, 1)
-				c.upgradeTo(c.addRayCluster("rc", "q", 50, 2, 2, 2))
+			setup: func(c *decidetest.Cluster) {
+				c.AddNodes(2, 1)
+				upgradeTo(c, c.AddRayCluster("rc", "q", 50, 2, 2, 2))
 			},
 			want: []string{"until the upgrade is complete"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 			test.setup(c)
-			status := c.status("rc")
+			status := c.Status("rc")
 			got := status.Paragraph().String()
 			t.Log(got)
 			for _, fragment := range slices.Concat(test.want, test.absent) {
@@ -131,19 +132,19 @@ func TestRayAutoscalerMayPreempt(t *testing.T) {
 		limit        int64
 		demand, want int
 	}{
-		"when all nodes are used":    {125, unlimited, 2, 2},
+		"when all nodes are used":    {125, decidetest.Unlimited, 2, 2},
 		"at the limit of the queue":  {125, 3, 3, 3},
-		"not without demand":         {125, unlimited, 1, 1},
-		"not work of equal priority": {50, unlimited, 2, 1},
+		"not without demand":         {125, decidetest.Unlimited, 1, 1},
+		"not work of equal priority": {50, decidetest.Unlimited, 2, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, test.limit)
-			c.addNodes(3, 1)
-			withAutoscaler(c.addRayCluster("rc", "q", test.priority, 1, 1, 1, 0), test.demand)
-			c.addGang("training", "q", 50, 1, 2, 1, 2)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, test.limit)
+			c.AddNodes(3, 1)
+			withAutoscaler(c.AddRayCluster("rc", "q", test.priority, 1, 1, 1, 0), test.demand)
+			c.AddGang("training", "q", 50, 1, 2, 1, 2)
 			got := 1
-			for _, step := range c.decide().Steps {
+			for _, step := range c.Decide().Steps {
 				s, ok := step.(plan.SetMaxReplicas)
 				if !ok {
 					t.Fatalf("before the pods exist: %s", step)

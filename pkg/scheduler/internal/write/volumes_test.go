@@ -1,4 +1,4 @@
-package scheduler_test
+package write_test
 
 import (
 	"strings"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestVolumeStatus: a gang whose pods are being bound does not run before its claims have volumes.
@@ -29,13 +30,13 @@ func TestVolumeStatus(t *testing.T) {
 		},
 		"elastic pod": {
 			func(g *snapshot.Gang) {
-				g.AwaitedVolumes, g.Members[0].Started = awaited, noon.Add(-time.Hour)
+				g.AwaitedVolumes, g.Members[0].Started = awaited, decidetest.Noon.Add(-time.Hour)
 			},
 			plan.Running, awaited,
 		},
 		"back-off": {
 			func(g *snapshot.Gang) {
-				g.StartBackoffUntil = noon.Add(time.Minute)
+				g.StartBackoffUntil = decidetest.Noon.Add(time.Minute)
 				g.StartFailure = snapshot.StartFailure{Action: snapshot.BindVolume, Message: problem}
 				g.Members[0].Node, g.Members[1].Node = "", ""
 			},
@@ -43,15 +44,15 @@ func TestVolumeStatus(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited)
-			c.addNodes(2, 1)
-			g := c.addGang("train", "q", 50, 1, 2, 0, 1)
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(2, 1)
+			g := c.AddGang("train", "q", 50, 1, 2, 0, 1)
 			for _, p := range g.Members {
 				p.Started = time.Time{}
 			}
 			tc.change(g)
-			if got := c.status("train"); got.Reason != tc.reason || !strings.Contains(got.Message.String(), tc.quotes) {
+			if got := c.Status("train"); got.Reason != tc.reason || !strings.Contains(got.Message.String(), tc.quotes) {
 				t.Errorf("got %q, want %s with %q", got.Sentence(), tc.reason, tc.quotes)
 			}
 		})

@@ -1,4 +1,4 @@
-package scheduler_test
+package turns_test
 
 import (
 	"fmt"
@@ -8,23 +8,24 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/decidetest"
 )
 
 // TestFairShareOrder: two equal queues get half of the GPUs each, although all gangs of one are older.
 func TestFairShareOrder(t *testing.T) {
-	c := newTestCluster(t)
-	c.addQueue("a", "", 0, unlimited)
-	c.addQueue("b", "", 0, unlimited)
-	c.addNodes(4, 1)
+	c := decidetest.New(t)
+	c.AddQueue("a", "", 0, decidetest.Unlimited)
+	c.AddQueue("b", "", 0, decidetest.Unlimited)
+	c.AddNodes(4, 1)
 	for k := range 4 {
-		c.addGang(fmt.Sprintf("a%d", k), "a", 50, 1, 1)
+		c.AddGang(fmt.Sprintf("a%d", k), "a", 50, 1, 1)
 	}
 	for k := range 4 {
-		c.addGang(fmt.Sprintf("b%d", k), "b", 50, 1, 1)
+		c.AddGang(fmt.Sprintf("b%d", k), "b", 50, 1, 1)
 	}
 	want := []string{"a0", "a1", "b0", "b1"}
 	var got []string
-	for _, s := range c.decide().Steps {
+	for _, s := range c.Decide().Steps {
 		got = append(got, s.(plan.Bind).Gang.Name) //nolint:forcetypeassert // the test fails anyway
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -36,40 +37,40 @@ func TestFairShareOrder(t *testing.T) {
 // already keeps running, but gets no more pods.
 func TestAllowedNamespaces(t *testing.T) {
 	cases := map[string]struct {
-		setup  func(*testCluster)
+		setup  func(*decidetest.Cluster)
 		reason plan.Reason
 		facts  string // in the message
 	}{
-		"no list": {func(c *testCluster) { c.addGang("g", "q", 50, 1, 1) }, plan.Running, ""},
-		"listed": {func(c *testCluster) {
+		"no list": {func(c *decidetest.Cluster) { c.AddGang("g", "q", 50, 1, 1) }, plan.Running, ""},
+		"listed": {func(c *decidetest.Cluster) {
 			c.Queue("q").Namespaces = []string{"default", "ml"}
-			c.addGang("g", "q", 50, 1, 1)
+			c.AddGang("g", "q", 50, 1, 1)
 		}, plan.Running, ""},
-		"not listed": {func(c *testCluster) {
+		"not listed": {func(c *decidetest.Cluster) {
 			c.Queue("q").Namespaces = []string{"ml"}
-			c.addGang("g", "q", 50, 1, 1)
+			c.AddGang("g", "q", 50, 1, 1)
 		}, plan.NotPermitted, "q"},
-		"not listed by the parent queue": {func(c *testCluster) {
+		"not listed by the parent queue": {func(c *decidetest.Cluster) {
 			c.Queue("top").Namespaces = []string{"ml"}
-			c.addGang("g", "q", 50, 1, 1)
+			c.AddGang("g", "q", 50, 1, 1)
 		}, plan.NotPermitted, "top"},
-		"empty list": {func(c *testCluster) {
+		"empty list": {func(c *decidetest.Cluster) {
 			c.Queue("q").Namespaces = []string{}
-			c.addGang("g", "q", 50, 1, 1)
+			c.AddGang("g", "q", 50, 1, 1)
 		}, plan.NotPermitted, "q"},
-		"removed from the list while running": {func(c *testCluster) {
+		"removed from the list while running": {func(c *decidetest.Cluster) {
 			c.Queue("q").Namespaces = []string{"ml"}
-			c.addGang("g", "q", 50, 1, 2, 0)
+			c.AddGang("g", "q", 50, 1, 2, 0)
 		}, plan.Running, "NotPermitted, q"},
 	}
 	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("top", "", unlimited, unlimited)
-			c.addQueue("q", "top", unlimited, unlimited)
-			c.addNodes(2, 1)
+			c := decidetest.New(t)
+			c.AddQueue("top", "", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddQueue("q", "top", decidetest.Unlimited, decidetest.Unlimited)
+			c.AddNodes(2, 1)
 			test.setup(c)
-			if got := c.status("g"); got.Reason != test.reason || factsIn(got.Message) != test.facts {
+			if got := c.Status("g"); got.Reason != test.reason || decidetest.FactsIn(got.Message) != test.facts {
 				t.Errorf("got %s: %s\nwant %s with %q", got.Reason, got.Message, test.reason, test.facts)
 			}
 		})
@@ -95,11 +96,11 @@ func TestBlockedGangDoesNotHoldBackItsTwin(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := newTestCluster(t)
-			c.addQueue("q", "", unlimited, unlimited).Namespaces = []string{"default"}
-			c.addNodes(test.nodes, 1)
-			test.block(c.addGang("first", "q", 50, 1, 1), c.addGang("second", "q", 50, 1, 1))
-			first, second := c.status("first").Reason, c.status("second").Reason
+			c := decidetest.New(t)
+			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited).Namespaces = []string{"default"}
+			c.AddNodes(test.nodes, 1)
+			test.block(c.AddGang("first", "q", 50, 1, 1), c.AddGang("second", "q", 50, 1, 1))
+			first, second := c.Status("first").Reason, c.Status("second").Reason
 			if first != test.first || second != test.second {
 				t.Errorf("got %s and %s, want %s and %s", first, second, test.first, test.second)
 			}
