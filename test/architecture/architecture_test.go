@@ -24,8 +24,14 @@ func importViolations(p goPackage) (found []string) {
 	if !restricted && matches(p.Path, "api/...", "pkg/...") {
 		found = append(found, p.Path+" is not in a folder that is listed in layers")
 	}
+	if strings.HasPrefix(p.Path, schedulerInternal) && partOf(p.Path) < 0 {
+		found = append(found, p.Path+" is not listed in schedulerParts")
+	}
 	p.imports(func(path string, spec *ast.ImportSpec) {
 		at := p.position(spec)
+		if !mayImportPart(p.Path, path) {
+			found = append(found, fmt.Sprintf("%s: %s may not import %s; see schedulerParts", at, p.Path, path))
+		}
 		if restricted && isOurs(path) && !matches(path, allowed...) {
 			found = append(found, fmt.Sprintf("%s: %s may not import %s; allowed are %v", at, p.Path, path, allowed))
 		}
@@ -50,6 +56,26 @@ func importViolations(p goPackage) (found []string) {
 		}
 	}
 	return found
+}
+
+const schedulerInternal = "pkg/scheduler/internal/"
+
+// partOf returns the position of a package in schedulerParts, or -1 if it is not listed there.
+func partOf(path string) int {
+	return slices.IndexFunc(schedulerParts, func(part string) bool { return path == schedulerInternal+part })
+}
+
+// mayImportPart reports whether an import respects the order of the scheduler's packages. Only Decide puts them together, and only tests
+// use the first of them.
+func mayImportPart(importer, imported string) bool {
+	switch part := partOf(imported); {
+	case part < 0:
+		return true
+	case importer == "pkg/scheduler":
+		return part > 0
+	default:
+		return partOf(importer) >= 0 && partOf(importer) < part
+	}
 }
 
 // importsAllowedFor returns the packages of this repository that a package may import. It returns false if no rule
@@ -94,6 +120,14 @@ func TestImportViolations(t *testing.T) {
 	for k := 1; k < len(layers); k++ {
 		check(importing("pkg/"+layers[k], "pkg/"+layers[k-1]), true)
 	}
+	for k := 1; k < len(schedulerParts); k++ {
+		earlier, later := schedulerInternal+schedulerParts[k-1], schedulerInternal+schedulerParts[k]
+		check(importing(earlier, later), false)
+		check(importing(later, earlier), true)
+		check(importing(later, example(impure[0])), true)
+		check(importing("pkg/scheduler/explain", later), true)
+	}
+	check(importing(schedulerInternal+"unlisted", "fmt"), true)
 	check(importing("pkg/execute", "pkg/state"), false)
 	check(importing("pkg/unlisted", "fmt"), true)
 	for _, r := range allowedImporters {

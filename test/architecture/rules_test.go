@@ -9,6 +9,9 @@ var layers = []string{
 	"metrics", "ledger", "fit", "workload", "gpu", "cloud", "model", "util",
 }
 
+// schedulerParts lists the packages below pkg/scheduler/internal. Each may import only those that come after it.
+var schedulerParts = []string{"decidetest", "write", "fleet", "turns", "choose", "rules", "decision", "cluster"}
+
 // stricterImports lists the packages that may import less than their layer allows. The first row that matches applies.
 var stricterImports = []struct {
 	packages string
