@@ -1,145 +1,180 @@
 package simulate
 
 import (
-	"maps"
 	"strings"
 
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
 	storagev1 "k8s.io/api/storage/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
-	"github.com/capmgr/capmgr/pkg/gpu/sharing"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/state"
-	"github.com/capmgr/capmgr/pkg/workload/ray"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 )
 
-// withoutSecrets returns a copy of the snapshot that can be shared. The saved state has hashes of some removed fields, so it gets the new
-// hashes. Otherwise, a restored manager would think that every failing workload has just been repaired.
+// RemovedText stands in a snapshot file for a text that has been left out.
+const RemovedText = "[removed]"
+
+// withoutSecrets returns a copy of the snapshot that can be shared.
 func (s *ClusterSnapshot) withoutSecrets() (*ClusterSnapshot, error) {
+	r := newRedactor(s.Config)
+	out := r.redact(s)
+	if !r.changesClasses && !s.SavedState.HasDigests() {
+		return out, nil
+	}
+	return out, out.updateHashes(s)
+}
+
+// updateHashes replaces the stored hashes that cover removed fields. Otherwise, a restored manager would think that every failing workload
+// has just been repaired, or that a purchase was made for other pods.
+func (s *ClusterSnapshot) updateHashes(original *ClusterSnapshot) error {
+	before, err := original.hashes()
+	if err != nil {
+		return err
+	}
+	after, err := s.hashes()
+	if err != nil {
+		return err
+	}
+	changed := map[string]string{}
+	for subject, hash := range before {
+		if after[subject] != "" {
+			changed[hash] = after[subject]
+		}
+	}
+	replace := func(_ string, part any) {
+		if text, is := part.(*string); is && changed[*text] != "" {
+			*text = changed[*text]
+		}
+	}
+	s.Objects, s.SavedState = edited(s.Objects, replace), edited(s.SavedState, replace)
+	return nil
+}
+
+// hashes returns the hashes by which capmgr recognizes gangs and pods. The keys say what has been hashed.
+func (s *ClusterSnapshot) hashes() (map[string]string, error) {
+	w, err := s.NewWorld(s.Config, nil)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]string{}
+	for _, g := range w.Snapshot().Gangs {
+		id := string(g.ID)
+		all["spec "+id], all["pods "+id] = w.manager.cache.SpecDigest(g), g.PodSetHash
+		for _, p := range g.Members {
+			all["class "+id+" "+p.Name] = p.Class
+		}
+	}
+	return all, nil
+}
+
+// redactor removes the texts that may contain secrets. Its rules apply to a type wherever that occurs, because pod templates and errors are
+// also copied into other objects and into the saved state.
+type redactor struct {
+	kinds    kinds.Table
+	readKeys sets.Set[string]
+	// changesClasses is true once a field has been removed that the class of a pod covers.
+	changesClasses bool
+}
+
+func newRedactor(config *v1alpha1.Config) *redactor {
+	table := kinds.BuiltIn().With(config.WorkloadKinds)
+	return &redactor{kinds: table, readKeys: readKeys(table)}
+}
+
+func (r *redactor) redact(s *ClusterSnapshot) *ClusterSnapshot {
 	out := *s
-	out.Objects = nil
-	for _, o := range s.Objects {
-		out.Objects = append(out.Objects, withoutSecrets(o))
-	}
-	if !s.SavedState.HasDigests() {
-		return &out, nil
-	}
-	original, err := s.NewWorld(s.Config, nil)
-	if err != nil {
-		return nil, err
-	}
-	shared, err := out.NewWorld(s.Config, nil)
-	if err != nil {
-		return nil, err
-	}
-	out.SavedState = s.SavedState.WithDigests(original.Snapshot().Gangs, func(g *snapshot.Gang) (before, after string) {
-		return original.manager.cache.SpecDigest(g), shared.manager.cache.SpecDigest(g)
-	})
-	return &out, nil
+	out.Objects, out.SavedState = edited(s.Objects, r.edit), edited(s.SavedState, r.edit)
+	// The errors of Ray heads stay, because they are in capmgr's own words.
+	out.Reports.PodEvents, out.Reports.OwnerEvents = edited(s.Reports.PodEvents, r.edit), edited(s.Reports.OwnerEvents, r.edit)
+	return &out
 }
 
-// withoutSecrets returns a copy of an object without the fields in which users may put secrets: the environment, commands, Ray's runtime
-// environments, and annotations that capmgr does not read.
-func withoutSecrets(o runtime.Object) runtime.Object {
-	o = o.DeepCopyObject()
-	if accessor, err := meta.Accessor(o); err == nil {
-		switch o.(type) {
-		case *rayv1.RayCluster, *rayv1.RayJob, *rayv1.RayService:
-			accessor.SetManagedFields(ray.GitOpsFields(accessor))
-		default:
-			accessor.SetManagedFields(nil)
+func (r *redactor) edit(field string, part any) {
+	switch o := part.(type) {
+	case *string:
+		if field == "Message" || field == "Refusal" || field == "Error" {
+			*o = withoutText(*o)
 		}
-		accessor.SetAnnotations(withoutForeign(accessor.GetAnnotations()))
+	case *metav1.ObjectMeta:
+		r.redactMetadata(o)
+	case *unstructured.Unstructured:
+		r.redactUnstructured(o)
+	case *corev1.PodSpec:
+		state.TrimPodSpec(o)
+		o.EphemeralContainers = nil
+	case *corev1.Container:
+		o.WorkingDir = ""
+	case *corev1.WindowsSecurityContextOptions:
+		o.GMSACredentialSpec = nil
+	case *schedulingv1.PriorityClass:
+		o.Description = ""
+	default:
+		r.redactDriverOptions(part)
+		redactRay(part)
 	}
-	switch o := o.(type) {
-	case *corev1.Pod:
-		trimSpec(&o.Spec)
-	case *corev1.PodTemplate:
-		trimTemplate(&o.Template)
-	case *corev1.PersistentVolume:
-		if o.Spec.CSI != nil {
-			o.Spec.CSI.VolumeAttributes = nil
-		}
-		if o.Spec.FlexVolume != nil {
-			o.Spec.FlexVolume.Options = nil
-		}
+}
+
+// redactDriverOptions removes what is passed to the drivers of volumes and devices, which may include passwords.
+func (r *redactor) redactDriverOptions(part any) {
+	switch o := part.(type) {
+	case *corev1.CSIVolumeSource:
+		o.VolumeAttributes, r.changesClasses = nil, true
+	case *corev1.FlexVolumeSource:
+		o.Options, r.changesClasses = nil, true
+	case *corev1.EphemeralVolumeSource:
+		r.changesClasses = true // Its template may have lost annotations.
+	case *runtime.RawExtension:
+		*o, r.changesClasses = runtime.RawExtension{Raw: []byte("{}")}, true
+	case *corev1.GitRepoVolumeSource:
+		o.Repository = ""
+	case *corev1.CSIPersistentVolumeSource:
+		o.VolumeAttributes = nil
+	case *corev1.FlexPersistentVolumeSource:
+		o.Options = nil
+	case *corev1.PersistentVolumeSpec:
+		o.MountOptions = nil
 	case *storagev1.StorageClass:
-		o.Parameters = nil
-	case *batchv1.Job:
-		trimTemplate(&o.Spec.Template)
-	case *rayv1.RayCluster:
-		trimCluster(&o.Spec)
-	case *rayv1.RayJob:
-		o.Spec.Entrypoint, o.Spec.RuntimeEnvYAML, o.Spec.Metadata = "", "", nil
-		if o.Spec.SubmitterPodTemplate != nil {
-			trimTemplate(o.Spec.SubmitterPodTemplate)
-		}
-		if o.Spec.RayClusterSpec != nil {
-			trimCluster(o.Spec.RayClusterSpec)
-		}
-	case *rayv1.RayService:
-		o.Spec.ServeConfigV2 = ""
-		trimCluster(&o.Spec.RayClusterSpec)
+		o.Parameters, o.MountOptions = nil, nil
+	case *storagev1.VolumeAttachmentStatus:
+		o.AttachmentMetadata = nil
 	}
-	return o
 }
 
-// readDomains are the domains of the annotations that capmgr, its fit check and its model of KubeRay read.
-var readDomains = []string{"capmgr.io", "kai.scheduler", "kubernetes.io", "k8s.io", "karpenter.sh", "ray.io"}
-
-// withoutForeign returns the annotations that capmgr reads. Among the annotations without a domain, it keeps only the ones that KAI
-// Scheduler defines.
-func withoutForeign(annotations map[string]string) map[string]string {
-	kept := maps.Clone(annotations)
-	maps.DeleteFunc(kept, func(key, _ string) bool {
-		domain, _, hasDomain := strings.Cut(key, "/")
-		if !hasDomain || sharing.IsAnnotation(key) {
-			return !sharing.IsAnnotation(key) && key != v1alpha1.PodGroupAnnotation
+// redactUnstructured keeps the fields of an owner that its kind describes. CapacityBuffers and Topologies have no free text in their specs.
+func (r *redactor) redactUnstructured(u *unstructured.Unstructured) {
+	if u.GetKind() == v1alpha1.BufferKind || u.GroupVersionKind().GroupKind() == state.TopologyKind.GroupKind() {
+		u.SetAnnotations(r.readAnnotations(u.GetAnnotations()))
+		u.SetManagedFields(nil)
+		unstructured.RemoveNestedField(u.Object, "status")
+		return
+	}
+	u.Object = edited(r.kinds.Trim(u).Object, func(_ string, part any) {
+		if fields, is := part.(*map[string]any); is {
+			annotations, _ := (*fields)["annotations"].(map[string]any)
+			r.redactOwnAnnotations(annotations)
 		}
-		for _, read := range readDomains {
-			if domain == read || strings.HasSuffix(domain, "."+read) {
-				return key == corev1.LastAppliedConfigAnnotation
-			}
-		}
-		return true
 	})
-	return kept
 }
 
-func trimCluster(spec *rayv1.RayClusterSpec) {
-	spec.HeadGroupSpec.RayStartParams = withoutPasswords(spec.HeadGroupSpec.RayStartParams)
-	spec.GcsFaultToleranceOptions = nil
-	if o := spec.AutoscalerOptions; o != nil {
-		o.Env, o.EnvFrom, o.Command, o.Args = nil, nil, nil, nil
+// readPhrases are the parts of errors that affect a decision: that capmgr's own policy has denied a pod, and that a volume refers to
+// something that does not exist.
+var readPhrases = []string{"capmgr-gpu-pods", "references non-existent", `" not found`}
+
+// withoutText returns what is left of a message. Any message may quote a program or its command line: a kubelet repeats the output of
+// probes and hooks, the API server repeats invalid values, and capmgr and the operators pass these errors on.
+func withoutText(message string) string {
+	if message == "" {
+		return ""
 	}
-	if o := spec.HistoryServerOptions; o != nil && o.CollectorOptions != nil {
-		o.CollectorOptions.Env = nil
+	for _, phrase := range readPhrases {
+		if before, after, found := strings.Cut(message, phrase); found {
+			return withoutText(before) + phrase + withoutText(after)
+		}
 	}
-	trimTemplate(&spec.HeadGroupSpec.Template)
-	for k := range spec.WorkerGroupSpecs {
-		g := &spec.WorkerGroupSpecs[k]
-		g.RayStartParams = withoutPasswords(g.RayStartParams)
-		trimTemplate(&g.Template)
-	}
-}
-
-func withoutPasswords(params map[string]string) map[string]string {
-	kept := maps.Clone(params)
-	maps.DeleteFunc(kept, func(key, _ string) bool { return strings.Contains(key, "password") })
-	return kept
-}
-
-func trimTemplate(t *corev1.PodTemplateSpec) {
-	t.Annotations = withoutForeign(t.Annotations)
-	trimSpec(&t.Spec)
-}
-
-func trimSpec(spec *corev1.PodSpec) {
-	state.TrimPodSpec(spec)
-	spec.EphemeralContainers = nil
+	return RemovedText
 }

@@ -7,8 +7,6 @@ import (
 	"time"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-	appsv1 "k8s.io/api/apps/v1"
-	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -69,73 +67,6 @@ func planText(w *World) string {
 	var text strings.Builder
 	plan.Fprint(&text, w.Decide())
 	return text.String()
-}
-
-// TestSnapshotHasNoSecrets writes a word wherever users write secrets.
-func TestSnapshotHasNoSecrets(t *testing.T) {
-	const secret = "hunter2"
-	template := corev1.PodTemplateSpec{
-		ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"example.com/token": secret}},
-		Spec: corev1.PodSpec{
-			Containers: []corev1.Container{
-				{
-					Name: "main", Command: []string{secret}, Args: []string{secret},
-					Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}},
-					LivenessProbe: &corev1.Probe{
-						ProbeHandler: corev1.ProbeHandler{Exec: &corev1.ExecAction{Command: []string{secret}}},
-					},
-				},
-			},
-		},
-	}
-	named := metav1.ObjectMeta{
-		Name: "o", Namespace: "ml",
-		Annotations: map[string]string{corev1.LastAppliedConfigAnnotation: secret, "password": secret},
-	}
-	cluster := rayv1.RayClusterSpec{
-		HeadGroupSpec: rayv1.HeadGroupSpec{
-			Template: template, RayStartParams: map[string]string{"redis-password": secret},
-		},
-		WorkerGroupSpecs: []rayv1.WorkerGroupSpec{
-			{GroupName: "w", Template: template, RayStartParams: map[string]string{"redis-password": secret}},
-		},
-		GcsFaultToleranceOptions: &rayv1.GcsFaultToleranceOptions{RedisPassword: &rayv1.RedisCredential{Value: secret}},
-		AutoscalerOptions: &rayv1.AutoscalerOptions{
-			Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}, Command: []string{secret}, Args: []string{secret},
-		},
-		HistoryServerOptions: &rayv1.HistoryServerOptions{
-			CollectorOptions: &rayv1.CollectorOptions{Env: []corev1.EnvVar{{Name: "PASSWORD", Value: secret}}},
-		},
-	}
-	w := newTestWorld(t)
-	s := w.ClusterSnapshot()
-	s.Objects = []runtime.Object{
-		&corev1.Pod{ObjectMeta: named, Spec: template.Spec}, &corev1.PodTemplate{ObjectMeta: named, Template: template},
-		&batchv1.Job{ObjectMeta: named, Spec: batchv1.JobSpec{Template: template}},
-		&appsv1.Deployment{ObjectMeta: named},
-		&rayv1.RayCluster{ObjectMeta: named, Spec: cluster},
-		&rayv1.RayJob{
-			ObjectMeta: named, Spec: rayv1.RayJobSpec{
-				Entrypoint: secret, RuntimeEnvYAML: secret, Metadata: map[string]string{"a": secret},
-				RayClusterSpec: &cluster, SubmitterPodTemplate: &template,
-			},
-		},
-		&rayv1.RayService{
-			ObjectMeta: named, Spec: rayv1.RayServiceSpec{ServeConfigV2: secret, RayClusterSpec: cluster},
-		},
-	}
-	var file bytes.Buffer
-	if err := s.Write(&file, testScheme(t)); err != nil {
-		t.Fatal(err)
-	}
-	for _, line := range strings.Split(file.String(), "\n") {
-		if strings.Contains(line, secret) {
-			t.Errorf("the file has the secret: %s", line)
-		}
-	}
-	if template.Spec.Containers[0].Args == nil {
-		t.Error("the objects of the cluster were changed")
-	}
 }
 
 // Earlier versions of capmgr had no types for these fields.

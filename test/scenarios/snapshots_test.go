@@ -2,7 +2,9 @@ package scenarios
 
 import (
 	"bytes"
+	"regexp"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,7 +17,8 @@ import (
 
 var snapshotScheme = kube.NewScheme()
 
-// checkSnapshot checks that a snapshot file leads to the same plan, word for word, as the manager that it was taken from.
+// checkSnapshot checks that a snapshot file leads to the same plan, word for word, as the manager that it was taken from. Only the
+// quoted errors are missing.
 func checkSnapshot(t *testing.T, s *scenario) {
 	live, scheme := s.world.World, snapshotScheme
 	live.SetStartEstimates(nil) // The commands compute these from the snapshot.
@@ -34,9 +37,18 @@ func checkSnapshot(t *testing.T, s *scenario) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if diff := cmp.Diff(nextPlanOf(live), nextPlanOf(restored)); diff != "" {
+	if diff := cmp.Diff(nextPlanOf(live), nextPlanOf(restored), cmp.Comparer(isSameLine)); diff != "" {
 		t.Errorf("a snapshot gives another answer (-manager +snapshot):\n%s", diff)
 	}
+}
+
+// isSameLine reports whether two lines are equal, apart from the texts that have been removed from one of them.
+func isSameLine(a, b string) bool {
+	fits := func(line, redacted string) bool {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(redacted), regexp.QuoteMeta(simulate.RemovedText), ".+")
+		return strings.Contains(redacted, simulate.RemovedText) && regexp.MustCompile("^"+pattern+"$").MatchString(line)
+	}
+	return a == b || fits(a, b) || fits(b, a)
 }
 
 // nextPlanOf prints a plan without the statuses of deleted workloads, whose names only a running manager remembers.

@@ -98,7 +98,7 @@ func (p *playgroundSession) handler(token string) http.Handler {
 	mux.HandleFunc("GET /snapshot", func(w http.ResponseWriter, _ *http.Request) {
 		err := p.reload() // A command has to see the files that were saved just before it.
 		if err == nil {
-			err = writeSnapshot(w, "-", p.state())
+			err = p.state().WriteComplete(w, manager.Scheme())
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)

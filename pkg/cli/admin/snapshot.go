@@ -29,7 +29,7 @@ groups in the cloud, the configuration, and what the running manager has observe
 simulate read that file with --snapshot.
 
 The file is meant to be attached to bug reports. It contains names, labels and images. It leaves out Secrets, ConfigMaps,
-environment variables, commands, and the annotations of other tools.`,
+environment variables, commands, logs, the messages of objects and events, and annotations that capmgr does not read.`,
 		Example: `  capmgr snapshot -o cluster.json.gz
   capmgr plan --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,

@@ -1,0 +1,282 @@
+package simulate
+
+import (
+	"bytes"
+	"encoding/json"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
+	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
+	corev1 "k8s.io/api/core/v1"
+	policyv1 "k8s.io/api/policy/v1"
+	resourcev1 "k8s.io/api/resource/v1"
+	schedulingv1 "k8s.io/api/scheduling/v1"
+	schedulingv1beta1 "k8s.io/api/scheduling/v1beta1"
+	storagev1 "k8s.io/api/storage/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/sets"
+	"sigs.k8s.io/yaml"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/simulate/store"
+	"github.com/capmgr/capmgr/pkg/workload/containers"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
+)
+
+const secret = "hunter2"
+
+// typedKinds returns an empty object of each kind that the manager watches with a Go type.
+func typedKinds() []runtime.Object {
+	return []runtime.Object{
+		&corev1.Pod{}, &corev1.Node{}, &corev1.Namespace{}, &corev1.PodTemplate{}, &corev1.Service{}, &corev1.ReplicationController{},
+		&corev1.PersistentVolume{}, &corev1.PersistentVolumeClaim{}, &batchv1.Job{}, &policyv1.PodDisruptionBudget{},
+		&appsv1.Deployment{}, &appsv1.DaemonSet{}, &appsv1.ReplicaSet{}, &appsv1.StatefulSet{},
+		&schedulingv1.PriorityClass{}, &schedulingv1beta1.PodGroup{},
+		&storagev1.CSIDriver{}, &storagev1.CSINode{}, &storagev1.CSIStorageCapacity{}, &storagev1.StorageClass{}, &storagev1.VolumeAttachment{},
+		&resourcev1.DeviceClass{}, &resourcev1.DeviceTaintRule{}, &resourcev1.ResourceSlice{}, &resourcev1.ResourceClaim{},
+		&resourcev1.ResourceClaimTemplate{},
+		&rayv1.RayCluster{}, &rayv1.RayJob{}, &rayv1.RayService{}, &rayv1.RayCronJob{},
+		&queuev2.Queue{}, &v1alpha1.CapacityRequest{}, &v1alpha1.GPUNode{},
+	}
+}
+
+// plantMarkers fills every field below v. Each text names its type and field. Strings with a type of their own are enumerations or IDs.
+func plantMarkers(v reflect.Value, place string) {
+	switch t := v.Type(); {
+	case t == reflect.TypeFor[string]():
+		v.SetString("MARKER:" + place)
+	case t == reflect.TypeFor[runtime.RawExtension]():
+		v.Set(reflect.ValueOf(runtime.RawExtension{Raw: []byte(`"MARKER:` + place + `"`)}))
+	case t == reflect.TypeFor[metav1.FieldsV1]():
+	case t.Kind() == reflect.Pointer:
+		v.Set(reflect.New(t.Elem()))
+		plantMarkers(v.Elem(), place)
+	case t.Kind() == reflect.Slice:
+		v.Set(reflect.MakeSlice(t, 1, 1))
+		plantMarkers(v.Index(0), place)
+	case t.Kind() == reflect.Map:
+		value := reflect.New(t.Elem()).Elem()
+		plantMarkers(value, place)
+		v.Set(reflect.MakeMap(t))
+		v.SetMapIndex(reflect.Zero(t.Key()), value)
+	case t == reflect.TypeFor[corev1.Volume]():
+		plantInFields(v)
+		// With one of these sources, the whole volume would be left out.
+		source := v.Addr().Interface().(*corev1.Volume)
+		source.Projected, source.DownwardAPI, source.ConfigMap, source.Secret = nil, nil, nil, nil
+	case t.Kind() == reflect.Struct:
+		plantInFields(v)
+	}
+}
+
+func plantInFields(v reflect.Value) {
+	for f, value := range v.Fields() {
+		if f.IsExported() || f.Anonymous && f.Type.Kind() == reflect.Struct {
+			plantMarkers(value, v.Type().Name()+"."+f.Name)
+		}
+	}
+}
+
+// harmlessEndings has the last words of the fields that hold names, labels, images, reasons, paths, addresses and the like.
+const harmlessEndings = `Name Namespace Node Pod Group Queue Zone Class Kind Type Version Revision Driver Device Pool Request Resource Container
+	ID Id Key Value Label Selector Image Reason Path IP CIDR Address Hostname Indexes Condition Feature ManagedBy ClientToken Profile
+	Expression Subgroup Unit Instance Owner Gang Parent`
+
+// harmlessPlaces has the other types and fields that stay.
+const harmlessPlaces = `\w+VolumeSource\..* SELinuxOptions\..* NodeSystemInfo\..* PodDNSConfig\..* ServiceSpec\..* GPU\..* GPUNodeReport\..*
+	CapacityRequestSpec.HourlyCost CapacityRequestStatus.Summary DeviceCounterConsumption.CounterSet IPBlock.Except IdlePolicy.Invalid
+	ImageVolumeStatus.ImageRef Memory.BootedLaunches Memory.Repairs Node.Activity NodePodPreemptionPolicy.DisableResizePreemption
+	ObjectMeta.Finalizers ObjectMeta.SelfLink PodSpec.DeprecatedServiceAccount PodSpec.HostnameOverride PodSpec.Subdomain
+	Gang.PreemptedFor RecentPreemption.Other RejectionBackoff.RejectedOn RayCronJobSpec.Schedule ScaleStrategy.WorkersToDelete
+	ServicePort.AppProtocol Shape.Accelerator State.Session StorageClass.Provisioner StoredError.Message TokenRequest.Audience
+	TypePrices.NotSoldIn Version.Spec VolumeAttachmentSpec.Attacher VolumeMount.BindMountOptions VolumeMount.SubPathExpr`
+
+var harmless = regexp.MustCompile(`(` + strings.Join(strings.Fields(harmlessEndings), "|") + `)s?$|^(` +
+	strings.Join(strings.Fields(harmlessPlaces), "|") + `)$`)
+
+// mustBeGone has the texts that the patterns above would let pass.
+var mustBeGone = []string{
+	"EnvVar.Value", "HTTPHeader.Value", "HTTPGetAction.Path", "RedisCredential.Value", "RayClusterStatus.Reason", "GitRepoVolumeSource.Repository",
+	"CSIVolumeSource.VolumeAttributes", "CSIPersistentVolumeSource.VolumeAttributes", "FlexVolumeSource.Options", "FlexPersistentVolumeSource.Options",
+}
+
+// TestSnapshotHasNoFreeText also fails if a new version of Kubernetes, KubeRay or capmgr adds a text, until somebody has looked at it.
+func TestSnapshotHasNoFreeText(t *testing.T) {
+	s := &ClusterSnapshot{Config: &v1alpha1.Config{}, Objects: typedKinds()}
+	for _, o := range s.Objects {
+		plantMarkers(reflect.ValueOf(o).Elem(), "")
+	}
+	plantMarkers(reflect.ValueOf(&s.SavedState).Elem(), "")
+	plantMarkers(reflect.ValueOf(&s.Reports).Elem(), "")
+	original := asJSON(t, s)
+
+	found := sets.New[string]()
+	for _, m := range regexp.MustCompile(`MARKER:([\w.]+)`).FindAllStringSubmatch(asJSON(t, newRedactor(s.Config).redact(s)), -1) {
+		found.Insert(m[1])
+	}
+	if !found.HasAll("ObjectMeta.Name", "ObjectMeta.Labels", "Container.Image") {
+		t.Error("names, labels or images are missing")
+	}
+	isHarmless := func(place string) bool { return harmless.MatchString(place) && !slices.Contains(mustBeGone, place) }
+	if unknown := slices.DeleteFunc(sets.List(found), isHarmless); len(unknown) > 0 {
+		t.Errorf("a snapshot has these texts; remove them in redactor.edit, or add them to harmlessPlaces: %v", unknown)
+	}
+	if asJSON(t, s) != original {
+		t.Error("the objects of the cluster were changed")
+	}
+}
+
+func asJSON(t *testing.T, value any) string {
+	t.Helper()
+	text, err := json.Marshal(value)
+	check(t, err)
+	return string(text)
+}
+
+func secretAnnotations() map[string]string {
+	status := message.Plain("it fails with " + secret)
+	return map[string]string{
+		"password": secret, "example.com/token": secret, "kubernetes.io/change-cause": secret, "ray.io/serve-config": secret,
+		"capmgr.io/unknown": secret, v1alpha1.DetailsAnnotation: secret, v1alpha1.FormerKey(v1alpha1.StatusAnnotation): secret,
+		v1alpha1.StatusAnnotation:          plan.Status{Message: status, NextAction: status, Advice: status, Warning: status}.Text(),
+		corev1.LastAppliedConfigAnnotation: `{"spec":{"backoffLimit":0,"entrypoint":"` + secret + `"}}`,
+	}
+}
+
+func checkHasNoSecret(t *testing.T, s *ClusterSnapshot) {
+	t.Helper()
+	var file bytes.Buffer
+	check(t, s.Write(&file, testScheme(t)))
+	for line := range strings.Lines(file.String()) {
+		if strings.Contains(line, secret) {
+			t.Errorf("the file has the secret: %s", line)
+		}
+	}
+}
+
+func TestSnapshotHasNoSecretsInAnnotationsOrOwners(t *testing.T) {
+	s := &ClusterSnapshot{Config: &v1alpha1.Config{}, Objects: typedKinds()}
+	for _, kind := range []string{
+		"jobset.x-k8s.io/v1alpha2 JobSet", "example.com/v1 Pipeline", "scheduling.run.ai/v2alpha2 PodGroup",
+		v1alpha1.BufferAPIVersion + " " + v1alpha1.BufferKind, "kai.scheduler/v1alpha1 Topology",
+	} {
+		u := &unstructured.Unstructured{}
+		check(t, yaml.Unmarshal([]byte("status: {conditions: [{type: Failed, status: 'True', message: "+secret+"}]}"), &u.Object))
+		u.Object["apiVersion"], u.Object["kind"], _ = strings.Cut(kind, " ")
+		s.Objects = append(s.Objects, u)
+	}
+	for _, o := range s.Objects {
+		o.(metav1.Object).SetAnnotations(secretAnnotations())
+	}
+	set := &unstructured.Unstructured{}
+	check(t, yaml.Unmarshal([]byte(strings.ReplaceAll(`
+apiVersion: jobset.x-k8s.io/v1alpha2
+kind: JobSet
+spec:
+  replicatedJobs:
+  - {name: first, template: &job {spec: {template: {metadata: {annotations: {capmgr.io/unknown: X}}, spec: {containers: [{args: [X]}]}}}}}
+  - {name: second, dependsOn: [{name: first, status: Ready}], template: *job}`, "X", secret)), &set.Object))
+	s.Objects = append(s.Objects, set)
+	checkHasNoSecret(t, s)
+}
+
+// TestSnapshotWithoutSecretsGivesTheSameSteps has a RayCluster that crashes, a RayJob that has failed, and a pod that waits.
+func TestSnapshotWithoutSecretsGivesTheSameSteps(t *testing.T) {
+	w := newTestWorld(t)
+	w.Decide()
+	check(t, w.Apply(&plan.Plan{Steps: []plan.Step{w.bindAll()}}))
+	for _, p := range w.Pods() {
+		p = p.DeepCopy()
+		end := &corev1.ContainerStateTerminated{ExitCode: 128, Reason: "StartError", Message: `exec: "train --token ` + secret + `"`}
+		p.Status.Conditions = []corev1.PodCondition{{Type: corev1.PodReady, Status: corev1.ConditionFalse, Message: secret}}
+		p.Status.ContainerStatuses = []corev1.ContainerStatus{{RestartCount: 3, State: corev1.ContainerState{Terminated: end}}}
+		w.PutPod(p)
+		w.ObserveEvent(corev1.Event{
+			ObjectMeta: metav1.ObjectMeta{Namespace: p.Namespace}, InvolvedObject: corev1.ObjectReference{UID: p.UID},
+			Type: corev1.EventTypeWarning, Reason: "Unhealthy", Message: "Readiness probe failed: " + secret, LastTimestamp: metav1.NewTime(w.Now),
+		})
+	}
+	job := &rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "failed", Annotations: secretAnnotations()}}
+	job.Spec.Entrypoint = "python train.py --token " + secret
+	job.Status.JobDeploymentStatus, job.Status.Message = rayv1.JobDeploymentStatusFailed, "Running entrypoint: "+job.Spec.Entrypoint
+	w.PutRayJob(job)
+	w.Snapshot()
+	w.Advance(w.Now.Add(time.Hour))
+	w.PutPod(podWithSecretVolume("0"))
+
+	w.Snapshot()
+	checkHasNoSecret(t, w.ClusterSnapshot())
+	restored := throughFile(t, w)
+	want := stepsOf(w)
+	if diff := cmp.Diff(want, stepsOf(restored)); diff != "" || len(want) < 2 {
+		t.Errorf("the manager has the steps %q, and the snapshot (-manager +snapshot):\n%s", want, diff)
+	}
+}
+
+func podWithSecretVolume(gpus string) *corev1.Pod {
+	p := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "reader", Labels: map[string]string{v1alpha1.QueueLabel: "q"}}}
+	_ = yaml.Unmarshal([]byte(`{schedulerName: capmgr, volumes: [{name: data, csi: {driver: s3, volumeAttributes: {key: `+secret+`}}}],
+  containers: [{name: main, resources: {requests: {cpu: 1, nvidia.com/gpu: `+gpus+`}}}]}`), &p.Spec)
+	return p
+}
+
+// stepsOf returns the next steps without the errors that they quote.
+func stepsOf(w *World) (steps []string) {
+	for _, step := range w.Decide().Steps {
+		steps = append(steps, regexp.MustCompile(`\(.*\)`).ReplaceAllString(step.String(), ""))
+	}
+	return steps
+}
+
+// The hash by which a purchase recognizes its pods covers the options of their volumes.
+func TestSnapshotKeepsThePurchaseOfAPodWithSecrets(t *testing.T) {
+	w := newTestWorld(t)
+	*w.Config.Queues["q"].Scaling.MaxGPUs, *w.Config.NodeGroups[0].MaxNodes, w.Groups["g5"].Max = 8, 8, 8
+	check(t, w.DeleteRayCluster("ml", "train"))
+	_, err := w.Boot("g5", 1, nil)
+	check(t, err)
+	for _, n := range w.Nodes() {
+		check(t, w.Advertise(n.Name))
+		check(t, w.ChangeNode(n.Name, func(n *corev1.Node) { n.Spec.Unschedulable = true }))
+	}
+	w.Restart()
+	w.PutPod(podWithSecretVolume("1"))
+	w.Advance(w.Now.Add(time.Minute))
+	check(t, w.Apply(w.Decide()))
+
+	restored := throughFile(t, w)
+	requests, gangs := store.List[*v1alpha1.CapacityRequest](restored.Objects), restored.Snapshot().Gangs
+	if len(requests) != 1 || requests[0].Labels[v1alpha1.PodSetLabel] != gangs[0].PodSetHash {
+		t.Errorf("got the requests %+v for the pods %s", requests, gangs[0].PodSetHash)
+	}
+}
+
+func TestSnapshotKeepsWhatDecisionsReadInTexts(t *testing.T) {
+	r := newRedactor(&v1alpha1.Config{})
+	for _, text := range []string{`secret "hunter2" not found`, "configmap references non-existent config key: hunter2", "hunter2 is slow"} {
+		events := containers.Events{Setup: containers.Warning{Reason: containers.FailedMount, Message: text, At: start}}
+		redacted := edited(events, r.edit)
+		want, _ := events.SetupError(start)
+		if got, _ := redacted.SetupError(start); got.Kind != want.Kind || strings.Contains(got.Message, secret) {
+			t.Errorf("%q: got %+v, want %+v without the secret", text, got, want)
+		}
+	}
+
+	job := &rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{Annotations: secretAnnotations()}}
+	job.Annotations["argocd.argoproj.io/tracking-id"] = "app:ray.io/RayJob:ml/train"
+	if got, want := ray.SafetyNetOf(edited(job, r.edit), nil), ray.SafetyNetOf(job, nil); got != want || want.Obstacle == "" {
+		t.Errorf("a job whose backoffLimit is in Git: got %+v, want %+v", got, want)
+	}
+}
