@@ -1,6 +1,11 @@
 name: Bug report
 description: Report a problem with capmgr. To report a vulnerability, see SECURITY.md.
 body:
+  - type: markdown
+    attributes:
+      value: >-
+        **This report is public.** The output of `capmgr explain` and `capmgr doctor`, the log and the NodeClaims can contain the error
+        texts of your programs and your AWS account number. Read them before you paste them, and remove what is private.
   - type: textarea
     attributes:
       label: What happened, and what did you expect?
@@ -9,13 +14,39 @@ body:
   - type: textarea
     attributes:
       label: Versions
-      description: Paste the output of `capmgr version`, and give the versions of Kubernetes and KubeRay.
+      description: |
+        Paste the output of these commands. The last one shows the versions of KubeRay, Karpenter and Cluster Autoscaler.
+        ```sh
+        capmgr version
+        kubectl version
+        kubectl get deployments --all-namespaces -o wide | grep -E 'capmgr|kuberay|karpenter|autoscaler'
+        ```
+      render: text
     validations: {required: true}
   - type: textarea
     attributes:
       label: Diagnosis
       description: Paste the output of `capmgr doctor` and `capmgr explain -v TYPE/NAME`.
+      render: text
+  - type: textarea
+    attributes:
+      label: Log of the manager
+      description: |
+        Attach the file that this command writes. If a pod has restarted, also run it with `--previous`.
+        ```sh
+        kubectl -n capmgr-system logs --selector app.kubernetes.io/name=capmgr --prefix --tail=-1 >capmgr.log
+        ```
+  - type: textarea
+    attributes:
+      label: NodeClaims
+      description: |
+        If you use Karpenter and the problem concerns nodes, attach the file that this command writes.
+        ```sh
+        kubectl describe nodeclaims >nodeclaims.txt
+        ```
   - type: textarea
     attributes:
       label: Snapshot
-      description: Run `capmgr snapshot -o cluster.json.gz` and attach the file, but only if the names, labels and images in your cluster may be made public.
+      description: >-
+        Run `capmgr snapshot -o cluster.json.gz` and attach the file. It contains no commands, environment variables or output of your
+        programs. It does contain names, labels, images, addresses and the errors of node groups, so attach it only if these may be public.
