@@ -360,6 +360,9 @@ module "capmgr" {
     "g5.xlarge"   = 4 # 1 GPU (A10G), %s
     "g5.12xlarge" = 1 # 4 GPUs (A10G), %s
   }
+
+  # Unless your other nodes use the cluster security group of EKS, name theirs, or Ray workers cannot reach their heads.
+  # security_group_ids = [module.eks.node_security_group_id]
 }
 
 output "capmgr_config" {
