@@ -121,22 +121,22 @@ func connect(cfg awssdk.Config, endpoint string) clients {
 	machines := ec2.NewFromConfig(cfg)
 	prices := pricing.NewFromConfig(cfg, func(o *pricing.Options) { o.Region = pricingRegion(cfg.Region) })
 	return clients{
-		groups:       groups,
-		launch:       groups,
-		terminate:    groups,
-		sizes:        groups,
-		instances:    machines,
-		types:        machines,
-		templates:    machines,
-		tags:         machines,
-		spotPrices:   machines,
-		nodegroups:   eks.NewFromConfig(cfg),
-		dryRuns:      machines,
+		groups:       describeAutoScalingGroups(groups.DescribeAutoScalingGroups),
+		launch:       launchInstances(groups.LaunchInstances),
+		terminate:    terminateInstanceInAutoScalingGroup(groups.TerminateInstanceInAutoScalingGroup),
+		sizes:        setDesiredCapacity(groups.SetDesiredCapacity),
+		instances:    describeInstances(machines.DescribeInstances),
+		types:        describeInstanceTypes(machines.DescribeInstanceTypes),
+		templates:    describeLaunchTemplateVersions(machines.DescribeLaunchTemplateVersions),
+		tags:         createTags(machines.CreateTags),
+		spotPrices:   describeSpotPriceHistory(machines.DescribeSpotPriceHistory),
+		nodegroups:   describeNodegroup(eks.NewFromConfig(cfg).DescribeNodegroup),
+		dryRuns:      dryRuns{machines.CreateFleet, machines.RunInstances},
 		prices:       prices,
 		queues:       sqs.NewFromConfig(cfg),
-		reservations: machines,
-		memberships:  machines,
-		templateTags: machines,
+		reservations: describeCapacityReservations(machines.DescribeCapacityReservations),
+		memberships:  getGroupsForCapacityReservation(machines.GetGroupsForCapacityReservation),
+		templateTags: describeLaunchTemplates(machines.DescribeLaunchTemplates),
 	}
 }
 
