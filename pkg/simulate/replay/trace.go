@@ -85,7 +85,7 @@ func readTrace(in io.Reader) (*trace, error) {
 	for {
 		err := rows.next()
 		if errors.Is(err, io.EOF) {
-			return t, t.finish(rows.notRun)
+			return t, t.finish(rows)
 		}
 		if err == nil {
 			err = t.add(rows)
@@ -182,11 +182,13 @@ func (t *trace) uniqueName(name string) string {
 }
 
 // finish runs the checks that need all rows, and sorts the jobs.
-func (t *trace) finish(notRun []int) error {
+func (t *trace) finish(rows *table) error {
 	switch {
+	case len(t.jobs) == 0 && len(t.withoutGPUs) > 0 && rows.isFromSlurm:
+		return errors.New("the trace has no jobs with GPUs; Slurm records them only if AccountingStorageTRES in slurm.conf includes gres/gpu")
 	case len(t.jobs) == 0 && len(t.withoutGPUs) > 0:
 		return errors.New("the trace has no jobs with GPUs")
-	case len(t.jobs) == 0 && len(notRun) > 0:
+	case len(t.jobs) == 0 && len(rows.notRun) > 0:
 		return errors.New("no job in the trace has run")
 	case len(t.jobs) == 0:
 		return errors.New("the trace has no jobs")
@@ -194,7 +196,7 @@ func (t *trace) finish(notRun []int) error {
 		return fmt.Errorf("line %d: its numbers are the totals of the lines above; remove it unless it is a job", t.sumsIn)
 	}
 	t.warnAbout(t.withoutGPUs, "the job has no GPUs, so it is left out")
-	t.warnAbout(notRun, "the job has not run, so it is left out")
+	t.warnAbout(rows.notRun, "the job has not run, so it is left out")
 	t.warnAbout(t.renamed, "an earlier job has the same name, so a number is added to it")
 	if !t.times.hasLargeNumbers {
 		t.warnAbout(t.times.compactDates, "submit_s is read as seconds, but looks like a date; if it is one, write it like 2026-01-31")

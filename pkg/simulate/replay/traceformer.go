@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/util/input"
@@ -15,8 +17,8 @@ import (
 // maxFormerTraceSize is enough for several million jobs. Earlier versions had no limit, but could not simulate that many.
 const maxFormerTraceSize input.MiB = 256
 
-// ReadTraceWithWarnings is like ReadTrace, but also accepts traces that ReadTrace rejects if earlier versions accepted them. It
-// reads such a trace as those versions did, and returns ReadTrace's error as a warning.
+// ReadTraceWithWarnings is like ReadTrace, but also accepts traces in the original format that ReadTrace rejects. It reads such a
+// trace as earlier versions did, and returns ReadTrace's error as a warning.
 func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err error) {
 	in = input.Limit(in, maxFormerTraceSize)
 	var seen bytes.Buffer // The input may be a pipe, which cannot be read twice.
@@ -33,7 +35,7 @@ func ReadTraceWithWarnings(in io.Reader) (jobs []Job, warnings []string, err err
 		return nil, nil, refusal
 	}
 	return jobs, []string{fmt.Sprintf("%v. The trace is read as plain CSV instead: "+
-		"every row is a job, names are taken exactly as written, and gpus_per_pod and the checkpoint columns are ignored.", refusal)}, nil
+		"every row is a job, and names are taken exactly as written.", refusal)}, nil
 }
 
 // readFormerTrace reads the original trace format: plain comma-separated CSV with the header in the first line. Existing traces
@@ -62,7 +64,11 @@ func readFormerTrace(in io.Reader) (jobs []Job, ok bool) {
 	}
 }
 
-// formerColumns reads the header and returns the index of each column. If two columns have the same name, the last one wins.
+// laterColumns did not exist in the original format. Ignoring them would change the result for every job of a trace.
+var laterColumns = []string{"gpus_per_pod", "checkpoint_s", "checkpoint_interval_s"}
+
+// formerColumns reads the header and returns the index of each column, or false if the trace is not in the original format. If two
+// columns have the same name, the last one wins.
 func formerColumns(rows *csv.Reader) (columns map[string]int, ok bool) {
 	header, err := rows.Read()
 	if err != nil {
@@ -70,6 +76,9 @@ func formerColumns(rows *csv.Reader) (columns map[string]int, ok bool) {
 	}
 	columns = map[string]int{}
 	for k, name := range header {
+		if slices.Contains(laterColumns, strings.ToLower(strings.TrimSpace(name))) {
+			return nil, false
+		}
 		columns[name] = k
 	}
 	for _, name := range []string{"job", "submit_s", "duration_s", "gpus"} {

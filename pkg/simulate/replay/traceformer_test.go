@@ -37,8 +37,6 @@ func TestFormerTracesAreAccepted(t *testing.T) {
 		"a column twice": {"gpus," + columns + "\n8,a,0,60,1,nlp\n", "line 1: there are two columns gpus", []Job{a}},
 		"a column in another case": {columns + ",Queue\na,0,60,1,nlp,other\n",
 			"line 1: there are two columns queue", []Job{a}},
-		"text in a column that was ignored": {columns + ",checkpoint_s\na,0,60,1,nlp,never\n",
-			"line 2: checkpoint_s: must be seconds", []Job{a}},
 		"a column without a name":       {columns + ",\na,0,60,1,nlp,note\n", "line 2: has 6 cells", []Job{a}},
 		"a line break in the header":    {"\"my\nnote\"," + columns + "\n,a,0,60,1,nlp\n", "line ", []Job{a}},
 		"a carriage return in a cell":   {columns + ",note\na,0,60,1,nlp,x\ry\n", "line 3: ", []Job{a}},
@@ -54,6 +52,20 @@ func TestFormerTracesAreAccepted(t *testing.T) {
 		}
 		if len(warnings) != 1 || !strings.HasPrefix(warnings[0], c.warning) {
 			t.Errorf("%s: got the warnings %q, want one that starts with %q", name, warnings, c.warning)
+		}
+	}
+}
+
+func TestWrongCellBesideLaterColumnsIsAnError(t *testing.T) {
+	for in, want := range map[string]string{
+		"gpus_per_pod\na,0,60,8,4\nb,0,60,4,8\n":         "line 3: gpus_per_pod: must divide gpus",
+		" GPUs_per_Pod\na,0,60,8,4\nb,0,60,4,8\n":        "line 3: gpus_per_pod: must divide gpus",
+		"checkpoint_s\na,0,60,1,never\n":                 "line 2: checkpoint_s: must be seconds",
+		"checkpoint_interval_s\na,0,60,1,5\n,0,60,1,5\n": "line 3: job: must not be empty",
+	} {
+		jobs, _, err := ReadTraceWithWarnings(strings.NewReader("job,submit_s,duration_s,gpus," + in))
+		if !strings.HasPrefix(fmt.Sprint(err), want) {
+			t.Errorf("%q: got %d jobs and the error %v, want %q", in, len(jobs), err, want)
 		}
 	}
 }

@@ -52,7 +52,8 @@ func openSacct(header string, headerLine int, text string) (*table, error) {
 		_ = out.Write(cells) // A strings.Builder never fails.
 	}
 	out.Flush()
-	return &table{header: sacctColumns, headerLine: headerLine, rows: newCSVReader(translated.String(), ','), notRun: notRun}, nil
+	rows := newCSVReader(translated.String(), ',')
+	return &table{header: sacctColumns, headerLine: headerLine, rows: rows, isFromSlurm: true, notRun: notRun}, nil
 }
 
 type sacctRow struct{ names, values []string }

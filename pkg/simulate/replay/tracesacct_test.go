@@ -31,6 +31,7 @@ func TestSacct(t *testing.T) {
 	for text, want := range map[string]string{
 		"JobID|JobName|Partition|Account|AllocCPUS|State|ExitCode\n": "lacks the field Submit; run sacct -P",
 		"JobID|Submit|ElapsedRaw|ReqTRES\n1|2026-11-01|0|gres/gpu=1": "no job in the trace has run",
+		"JobID|Submit|ElapsedRaw|AllocTRES\n1|2026-11-01|60|cpu=8":   "AccountingStorageTRES",
 		strings.Replace(output, "sweep", "a|b", 1):                   "line 4: has 8 fields",
 		strings.Replace(output, "gpu=8", "gpu=x", 1):                 "line 2: gpus",
 	} {

@@ -16,7 +16,9 @@ type table struct {
 	header     []string // The names are in lower case.
 	headerLine int
 	rows       *csv.Reader
-	notRun     []int // These are the lines of Slurm jobs that have not run. They are not among the rows.
+
+	isFromSlurm bool
+	notRun      []int // These are the lines of Slurm jobs that have not run. They are not among the rows.
 
 	row  []string
 	line int // This is the line of row in the file.
