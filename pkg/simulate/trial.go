@@ -200,6 +200,7 @@ type observed struct {
 	gangs    map[snapshot.GangID]bool
 	out      *trial.Trial
 
+	losses          []Loss
 	needsAutoscaler bool
 	// startedGangs is how many of the gangs have started without waiting for an unknown end.
 	startedGangs int
@@ -222,18 +223,13 @@ func (t *observed) applied(p *plan.Plan) {
 	if t.forecast.unknownEnd != "" { // What happens after an unknown end depends on what else is submitted.
 		return
 	}
+	t.losses, t.out.Stops = AddLosses(t.losses, t.forecast.World.Decided(), p, t.gangs), nil
+	for _, l := range t.losses {
+		t.out.Stops = append(t.out.Stops, trial.Stopped{Workload: l.Victim.Mention(), Whole: l.Whole})
+	}
 	for _, step := range p.Steps {
-		switch s := step.(type) {
-		case plan.Evict:
-			t.stop(s.Gang, s.Whole, s.Beneficiary)
-		case plan.Suspend:
-			t.stop(s.Gang, true, s.Beneficiary)
-		case plan.ResizeWorkerGroup:
-			t.stop(s.Gang, false, s.Beneficiaries...)
-		case plan.CreateCapacityRequest:
-			if t.gangs[s.Gang.GangID()] {
-				t.launch(s)
-			}
+		if s, is := step.(plan.CreateCapacityRequest); is && t.gangs[s.Gang.GangID()] {
+			t.launch(s)
 		}
 	}
 }
@@ -261,18 +257,6 @@ func (t *observed) addWorkload(s *plan.Status) {
 	if !slices.ContainsFunc(t.out.Workloads, added.Equal) {
 		t.out.Workloads = append(t.out.Workloads, added)
 	}
-}
-
-func (t *observed) stop(victim snapshot.ObjectRef, whole bool, beneficiaries ...snapshot.ObjectRef) {
-	if !slices.ContainsFunc(beneficiaries, func(o snapshot.ObjectRef) bool { return t.gangs[o.GangID()] }) {
-		return
-	}
-	k := slices.IndexFunc(t.out.Stops, func(s trial.Stopped) bool { return s.Workload.String() == victim.String() })
-	if k < 0 {
-		t.out.Stops = append(t.out.Stops, trial.Stopped{Workload: victim.Mention(), Whole: whole})
-		return
-	}
-	t.out.Stops[k].Whole = t.out.Stops[k].Whole || whole
 }
 
 func (t *observed) launch(s plan.CreateCapacityRequest) {

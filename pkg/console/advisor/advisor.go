@@ -82,35 +82,27 @@ type outcome struct {
 	starts map[snapshot.GangID]snapshot.StartEstimate
 	// hourly is what the gang costs while it runs.
 	hourly snapshot.Dollars
-	// evicted has the workloads that lose pods to the gang, and launched describes the nodes that are bought for it.
-	evicted  []snapshot.ObjectRef
+	// losses has the workloads that lose pods to the gang, and launched describes the nodes that are bought for it.
+	losses   []simulate.Loss
 	launched []string
 }
 
 func (o *outcome) change(id snapshot.GangID) overview.Change {
-	return overview.Change{Start: o.starts[id].At, Hourly: o.hourly, Evicted: o.evicted, Launched: strings.Join(o.launched, ", ")}
+	c := overview.Change{Start: o.starts[id].At, Hourly: o.hourly, Launched: strings.Join(o.launched, ", ")}
+	for _, l := range o.losses {
+		if c.Evicted = append(c.Evicted, l.Victim); l.Whole {
+			c.Stopped = append(c.Stopped, l.Victim)
+		}
+	}
+	return c
 }
 
 // observe records the steps of a plan that are taken for a gang.
-func (o *outcome) observe(p *plan.Plan, id snapshot.GangID) {
-	stop := func(victim snapshot.ObjectRef, beneficiaries ...snapshot.ObjectRef) {
-		isGang := func(b snapshot.ObjectRef) bool { return b.GangID() == id }
-		if slices.ContainsFunc(beneficiaries, isGang) && !slices.Contains(o.evicted, victim) {
-			o.evicted = append(o.evicted, victim)
-		}
-	}
+func (o *outcome) observe(s *snapshot.Snapshot, p *plan.Plan, id snapshot.GangID) {
+	o.losses = simulate.AddLosses(o.losses, s, p, map[snapshot.GangID]bool{id: true})
 	for _, step := range p.Steps {
-		switch step := step.(type) {
-		case plan.Evict:
-			stop(step.Gang, step.Beneficiary)
-		case plan.Suspend:
-			stop(step.Gang, step.Beneficiary)
-		case plan.ResizeWorkerGroup:
-			stop(step.Gang, step.Beneficiaries...)
-		case plan.CreateCapacityRequest:
-			if step.Gang.GangID() == id {
-				o.launched = append(o.launched, step.Nodes())
-			}
+		if step, is := step.(plan.CreateCapacityRequest); is && step.Gang.GangID() == id {
+			o.launched = append(o.launched, step.Nodes())
 		}
 	}
 }
@@ -127,7 +119,7 @@ func (a *Advisor) simulate(
 	}
 	f := simulate.NewForecast(w)
 	f.OnlyKnownEnds = true
-	f.Applied = func(p *plan.Plan) { out.observe(p, id) }
+	f.Applied = func(p *plan.Plan) { out.observe(w.Decided(), p, id) }
 	for more := true; more; {
 		if more, err = f.Step(); err != nil {
 			return out, fmt.Errorf("simulate the cluster: %w", err)

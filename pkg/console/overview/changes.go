@@ -30,8 +30,9 @@ type Change struct {
 
 	// Launched lists the nodes that would be launched, as in "2 x g5-12xlarge".
 	Launched string `json:"launched,omitempty"`
-	// Evicted has the workloads that would lose pods.
+	// Evicted has the workloads that would lose pods, and Stopped has those of them that could not go on.
 	Evicted []snapshot.ObjectRef `json:"evicted,omitempty"`
+	Stopped []snapshot.ObjectRef `json:"stopped,omitempty"`
 	// Delayed has the workloads that would start later, the longest delay first.
 	Delayed []Delay `json:"delayed,omitempty"`
 
@@ -69,20 +70,7 @@ type Delay struct {
 
 // others says what the change does to other workloads.
 func (c *Change) others() message.Text {
-	var evicted, launched, delayed message.Text
-	if n := len(c.Evicted); n > 0 {
-		var names []message.Text
-		for _, o := range c.Evicted[:min(n, maxNames)] {
-			names = append(names, workload(o))
-		}
-		if n > maxNames {
-			names = append(names, message.Plain(plan.Count(n-maxNames, "other")))
-		}
-		evicted = message.Format("It evicts pods of %s", message.List(names...))
-		if n > 1 {
-			evicted = evicted.Or(message.Format("It evicts pods of %d workloads", n))
-		}
-	}
+	var launched, delayed message.Text
 	if c.Launched != "" {
 		launched = message.Plain("capmgr buys " + c.Launched)
 	}
@@ -96,7 +84,28 @@ func (c *Change) others() message.Text {
 	case len(c.Delayed) == 1:
 		delayed = message.Format("%s starts %s later", workload(c.Delayed[0].Workload), Duration(c.Delayed[0].By))
 	}
-	return message.Sentences(evicted.Capitalized(), launched, delayed.Capitalized())
+	shrunk := slices.DeleteFunc(slices.Clone(c.Evicted), func(o snapshot.ObjectRef) bool { return slices.Contains(c.Stopped, o) })
+	return message.Sentences(harmTo("stops", c.Stopped), harmTo("evicts pods of", shrunk), launched, delayed.Capitalized())
+}
+
+// harmTo says that a change does something to some workloads. It is empty if there are none.
+func harmTo(verb string, victims []snapshot.ObjectRef) message.Text {
+	n := len(victims)
+	if n == 0 {
+		return message.Text{}
+	}
+	var names []message.Text
+	for _, o := range victims[:min(n, maxNames)] {
+		names = append(names, workload(o))
+	}
+	if n > maxNames {
+		names = append(names, message.Plain(plan.Count(n-maxNames, "other")))
+	}
+	text := message.Format("It %s %s", verb, message.List(names...))
+	if n > 1 {
+		return text.Or(message.Format("It %s %d workloads", verb, n))
+	}
+	return text
 }
 
 // ChangesFor returns changes as a viewer may see them. It leaves out the changes that name a hidden queue, and the commands that
@@ -112,7 +121,7 @@ func ChangesFor(in Input, viewer Viewer, changes []Change) (out []Change) {
 			c.Setting = ""
 		}
 		c.Others, c.Harm = v.render(c.others()), HarmOf(c)
-		c.Evicted, c.Delayed = nil, nil
+		c.Evicted, c.Stopped, c.Delayed = nil, nil, nil
 		out = append(out, c)
 	}
 	return out

@@ -89,7 +89,7 @@ func recordOf(s *snapshot.Snapshot, step plan.Step) record {
 	case plan.Bind:
 		return bindRecord(s, step)
 	case plan.Evict:
-		return evictionRecord(step)
+		return evictionRecord(s, step)
 	case plan.Suspend:
 		return suspensionRecord(step)
 	case plan.Resume:
@@ -160,13 +160,16 @@ func resizeRecord(step plan.ResizeWorkerGroup) record {
 	return recordAbout(step.Cluster, fmt.Sprintf("resize/%d/%d", step.From, step.To), text).changing(step.Cluster.UID + "/" + step.Name)
 }
 
-func evictionRecord(step plan.Evict) record {
+func evictionRecord(s *snapshot.Snapshot, step plan.Evict) record {
 	what := workload(step.Gang)
 	if !step.Whole {
 		what = message.Format("%s of %s", plan.Count(len(step.Pods), "pod"), what)
 	}
-	r := recordAbout(step.Gang, "evict/"+string(step.Gang.GangID())+step.Pods[0].UID,
-		message.Format("Evicted %s%s", what, evictedBecause(step.Gang, step.Beneficiary, step.Reason)))
+	text := message.Format("Evicted %s%s", what, evictedBecause(step.Gang, step.Beneficiary, step.Reason))
+	if g := s.Gang(step.Gang.GangID()); g != nil && g.IsAbandoned() && step.Beneficiary.UID != "" {
+		text = message.Format("Gave the capacity of %s, which had finished, to %s", workload(step.Gang), workload(step.Beneficiary))
+	}
+	r := recordAbout(step.Gang, "evict/"+string(step.Gang.GangID())+step.Pods[0].UID, text)
 	if step.Beneficiary.UID != "" {
 		r.about = append(r.about, step.Beneficiary.Object())
 	}

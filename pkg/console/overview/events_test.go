@@ -92,6 +92,16 @@ func TestChangesToWorkloadsNameTheirCause(t *testing.T) {
 	}
 }
 
+func TestHandoverIsNotCalledAnEviction(t *testing.T) {
+	in := incidents.Healthy()
+	g, next := in.Snapshot.Gangs[0], snapshot.ObjectRef{Kind: "Job", Namespace: "other", Name: "next", UID: "1"}
+	g.End = &snapshot.End{At: in.Snapshot.Now}
+	got := record(in, userOf("other"), plan.Evict{Gang: g.Ref(), Whole: true, Pods: []plan.PodRef{{UID: "p"}}, Beneficiary: next})
+	if want := "Gave the capacity of a workload of another namespace, which had finished, to next"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 // Consolidation only empties a node, and a later plan terminates the node because it is idle.
 func TestTerminationNamesConsolidation(t *testing.T) {
 	const idle = "idle for 5m"
