@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -203,6 +204,9 @@ func ReadSnapshot(in io.Reader, scheme *runtime.Scheme) (*ClusterSnapshot, error
 		if runtime.IsNotRegisteredError(err) {
 			u := &unstructured.Unstructured{}
 			o, err = u, u.UnmarshalJSON(text)
+		}
+		if q, is := o.(*queuev2.Queue); is && q.Name == "" {
+			err = errors.New("the Queue has no name: set metadata.name")
 		}
 		if err != nil {
 			return nil, fmt.Errorf("objects[%d]: %w", k, err)

@@ -173,7 +173,7 @@ func TestPlaygroundSurvivesInvalidFiles(t *testing.T) {
 		small + "---\n" + small:             "job/a is there twice",
 		job("a", "research", "1000000", ""): "at most 10000 pods",
 		"apiVersion: ray.io/v1\nkind: RayJob\nmetadata: {name: a}":    "rayClusterSpec",
-		"apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {}": "workloads.yaml: a Queue lacks metadata.name",
+		"apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {}": "workloads.yaml: document 1: the Queue has no name",
 		strings.Repeat("#", maxPlaygroundFiles):                       "more than 16 MiB",
 	} {
 		p.write("workloads.yaml", text)

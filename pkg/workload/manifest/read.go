@@ -134,13 +134,24 @@ func appendDocument(objects []*unstructured.Unstructured, document []byte) ([]*u
 	}
 	switch object := object.(type) {
 	case *unstructured.Unstructured:
-		return append(objects, object), checkKind(object)
+		return append(objects, object), cmp.Or(checkKind(object), checkQueueName(object))
 	case *unstructured.UnstructuredList:
 		for k := range object.Items {
+			if err := checkQueueName(&object.Items[k]); err != nil {
+				return nil, fmt.Errorf("item %d: %w", k+1, err)
+			}
 			objects = append(objects, &object.Items[k])
 		}
 	}
 	return objects, nil
+}
+
+// checkQueueName returns an error for a Queue without a name. The empty name stands for the parent of all top-level queues.
+func checkQueueName(u *unstructured.Unstructured) error {
+	if u.GetName() == "" && u.GroupVersionKind().GroupKind().String() == "Queue.scheduling.run.ai" {
+		return errors.New("the Queue has no name: set metadata.name to a string")
+	}
+	return nil
 }
 
 // NameOf returns the name that messages use for an object from a file, such as job/train.
