@@ -56,7 +56,7 @@ func addSnapshotFlag(explain *cobra.Command) {
 			namespace = target.Namespace
 		}
 		defer cli.Warn(cmd, mistakesInSnapshot(s, namespace, target)...)
-		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target)
+		return explainSnapshot(cmd.Context(), cli.PrinterOf(cmd, s.Time), s, namespace, target, estimateStarts)
 	}
 }
 
@@ -82,9 +82,13 @@ func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Tar
 	return nil
 }
 
-// explainSnapshot prints the status that the next decision would give to a workload in a snapshot.
+// estimator forecasts when the waiting gangs of a cluster start.
+type estimator func(context.Context, *simulate.ClusterSnapshot, *v1alpha1.Config) map[snapshot.GangID]snapshot.StartEstimate
+
+// explainSnapshot prints the status that the next decision would give to a workload in a snapshot. A forecast can take many seconds, so
+// it is made only if the workload waits.
 func explainSnapshot(
-	ctx context.Context, p cli.Printer, s *simulate.ClusterSnapshot, namespace string, t cli.Target,
+	ctx context.Context, p cli.Printer, s *simulate.ClusterSnapshot, namespace string, t cli.Target, estimate estimator,
 ) error {
 	w, err := s.NewWorld(s.Config, nil)
 	if err != nil {
@@ -96,10 +100,16 @@ func explainSnapshot(
 	case "queue":
 		return explainQueue(p, s, w.Decide(), t.Name)
 	}
-	w.SetStartEstimates(estimateStarts(ctx, s, s.Config))
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
 	next := w.Decide()
+	if slices.ContainsFunc(statusesIn(w.Decided(), next, s.Objects, wanted, false), plan.Status.Pending) {
+		if w, err = s.NewWorld(s.Config, nil); err != nil { // The first world remembers its decision.
+			return err
+		}
+		w.SetStartEstimates(estimate(ctx, s, s.Config))
+		next = w.Decide()
+	}
 	statuses := statusesIn(w.Decided(), next, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.
 	if len(statuses) == 0 {
 		return fmt.Errorf("%s does not exist, has finished, or is for another scheduler. %s%s",

@@ -1,0 +1,30 @@
+package admin
+
+import (
+	"context"
+	"io"
+	"testing"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cli"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/simulate"
+)
+
+func TestExplainForecastsOnlyForWaitingWorkloads(t *testing.T) {
+	s, err := loadSnapshot("../../../docs/simulate/cluster.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for name, want := range map[string]int{"finetune": 1, "report": 0} {
+		forecasts := 0
+		count := func(context.Context, *simulate.ClusterSnapshot, *v1alpha1.Config) map[snapshot.GangID]snapshot.StartEstimate {
+			forecasts++
+			return nil
+		}
+		err := explainSnapshot(t.Context(), cli.Printer{Out: io.Discard}, s, "default", cli.Target{Kind: "job", Name: name}, count)
+		if err != nil || forecasts != want {
+			t.Errorf("%s: got %d forecasts and the error %v, want %d forecasts", name, forecasts, err, want)
+		}
+	}
+}
