@@ -15,7 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// screenWidth is the number of columns in the output. Only commands and the rows of waiting workloads may be longer, because
+// screenWidth is the number of columns in the output. Only commands and the rows of workloads may be longer, because
 // commands and names must be copied in one piece.
 const screenWidth = 100
 
@@ -37,6 +37,7 @@ func (s screen) print() {
 	s.printTop()
 	s.printProblems()
 	s.printWaiting()
+	s.printRunning()
 	s.printQueues()
 	s.printNodeGroups()
 	s.printActivity()
@@ -123,9 +124,7 @@ func (s screen) printTop() {
 			money += fmt.Sprintf(", including %s/h for %s",
 				overview.Hourly(m.IdleHourly), plan.Count(m.IdleNodes, "idle node"))
 		}
-		if m.Launched+m.Terminated > 0 {
-			money += fmt.Sprintf(". Last hour: %s launched, %d terminated", plan.Count(m.Launched, "node"), m.Terminated)
-		}
+		money += s.turnover()
 		if m.Assumed > 0 {
 			money += ". Prices are assumed for " + plan.Count(m.Assumed, "node")
 		}
@@ -134,6 +133,21 @@ func (s screen) printTop() {
 		}
 		s.wrap(money, 0)
 	}
+}
+
+// turnover continues a sentence with the nodes that were launched and terminated recently. It is empty if there are none.
+func (s screen) turnover() (text string) {
+	m := s.Money
+	if m.Launched+m.Terminated > 0 && m.TerminatedSince.IsZero() {
+		return fmt.Sprintf(". Last hour: %s launched, %d terminated", plan.Count(m.Launched, "node"), m.Terminated)
+	}
+	if m.Launched > 0 {
+		text = fmt.Sprintf(". Last hour: %s launched", plan.Count(m.Launched, "node"))
+	}
+	if m.Terminated > 0 {
+		text += fmt.Sprintf(". Since %s: %s terminated", overview.Clock(m.TerminatedSince, s.Time), plan.Count(m.Terminated, "node"))
+	}
+	return text
 }
 
 func (s screen) printProblems() {
@@ -199,6 +213,31 @@ func (s screen) printWaiting() {
 	}
 }
 
+// printRunning prints one line for each workload that has pods on nodes. The manager sends these only on request.
+func (s screen) printRunning() {
+	if len(s.Running) == 0 {
+		return
+	}
+	fmt.Fprintln(s)
+	columns := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
+	fmt.Fprintf(columns, "RUNNING\tQUEUE\tGPUS\t%8s\tFOR\tENDS\tSTATE\n", "$/H")
+	for _, w := range s.Running {
+		price, ends, state := "-", "-", string(w.Reason)
+		if w.Hourly > 0 {
+			price = overview.Hourly(w.Hourly)
+		}
+		if w.Expected.After(s.Time) {
+			ends = overview.Clock(w.Expected, s.Time)
+		}
+		if w.Reason == plan.Running && w.Health != "" {
+			state = string(w.Health)
+		}
+		fmt.Fprintf(columns, "%s\t%s\t%4s\t%8s\t%s\t%s\t%s\n", printableName(fullName(w.Name)), cut(printableName(w.Queue), 18),
+			snapshot.FormatMilli(w.GPUs), price, overview.Duration(max(0, s.Time.Sub(cmp.Or(w.Since, s.Time)))), ends, printableName(state))
+	}
+	_ = columns.Flush() // As in the other sections, there is nowhere to report that the output is closed.
+}
+
 // fullName returns the name of a workload in the form that `capmgr explain` takes. The overview has only the short name as
 // text, because pages link to the workload.
 func fullName(name message.Spans) string {
@@ -208,24 +247,41 @@ func fullName(name message.Spans) string {
 	return snapshot.ObjectRef{Kind: name[0].Kind, Namespace: name[0].Namespace, Name: name[0].Name}.String()
 }
 
-// printQueues prints one bar for each queue, all on the same scale.
+// printQueues prints one bar for each queue, all on the same scale. The columns for monthly budgets appear if a queue has one.
 func (s screen) printQueues() {
 	if len(s.Queues) == 0 {
 		return
 	}
-	const format = "%-24s %-*s %5s %5s %5s %5s  %s"
-	row := func(name, bar, used, share, quota, limit, remark string) {
-		line := fmt.Sprintf(format, cut(name, 24), barWidth, bar, used, share, quota, limit, remark)
-		fmt.Fprintln(s, cut(strings.TrimRight(line, " "), screenWidth))
+	hasBudgets := slices.ContainsFunc(s.Queues, func(q overview.Queue) bool { return q.Budget != nil })
+	type row struct{ name, bar, rest string }
+	var rows []row
+	var nameWidth, restWidth int
+	add := func(name, bar, used, share, quota, limit, spent, budget, remark string) {
+		rest := fmt.Sprintf("%5s %5s %5s %5s", used, share, quota, limit)
+		if hasBudgets {
+			rest += fmt.Sprintf(" %8s %8s", spent, budget)
+		}
+		r := row{cut(name, 24), bar, strings.TrimRight(rest+"  "+remark, " ")}
+		rows, nameWidth, restWidth = append(rows, r), max(nameWidth, utf8.RuneCountInString(r.name)), max(restWidth, len(r.rest))
 	}
-	fmt.Fprintln(s)
-	row("QUEUE", "GPUS", "USED", "SHARE", "QUOTA", "LIMIT", "")
+	add("QUEUE", "GPUS", "USED", "SHARE", "QUOTA", "LIMIT", "SPENT", "BUDGET", "")
 	scale := overview.ScaleOf(s.Queues)
 	shown := s.shown(len(s.Queues), maxShownQueues)
 	for _, k := range shownQueues(s.Queues, shown) {
-		q := &s.Queues[k]
-		row(strings.Repeat("  ", q.Depth)+q.Name, queueBar(q, scale), snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
-			amountText(q.Quota), amountText(q.Limit), q.Remark())
+		q, spent, budget := &s.Queues[k], "-", "-"
+		if q.Budget != nil {
+			spent, budget = overview.Sum(q.Budget.Spent), overview.Sum(q.Budget.Allowed)
+		}
+		add(strings.Repeat("  ", q.Depth)+q.Name, queueBar(q, scale), snapshot.FormatMilli(q.Used), snapshot.FormatMilli(q.FairShare),
+			amountText(q.Quota), amountText(q.Limit), spent, budget, q.Remark())
+	}
+	fmt.Fprintln(s)
+	for _, r := range rows {
+		line := fmt.Sprintf("%-*s  %-*s %s", nameWidth, r.name, barWidth, r.bar, r.rest)
+		if nameWidth+barWidth+restWidth+3 > screenWidth { // The bars only repeat the numbers, so they give way first.
+			line = fmt.Sprintf("%-*s %s", nameWidth, r.name, r.rest)
+		}
+		fmt.Fprintln(s, cut(line, screenWidth))
 	}
 	if more := len(s.Queues) - shown; more > 0 {
 		fmt.Fprintln(s, s.more(more, "queue"))

@@ -69,3 +69,33 @@ func TestStatusAndExplainShareHeadings(t *testing.T) {
 		}
 	}
 }
+
+func TestTerminationsAreCountedSinceTheManagerStarted(t *testing.T) {
+	in := incidents.Healthy()
+	in.History = &overview.History{}
+	in.History.Add(in)
+	o := overview.Of(in)
+	since := overview.Clock(in.Snapshot.Now, o.Time)
+	for terminated, want := range map[int]string{
+		0: ". Last hour: 36 nodes launched", 2: ". Last hour: 36 nodes launched. Since " + since + ": 2 nodes terminated",
+	} {
+		o.Money.Launched, o.Money.Terminated = 36, terminated
+		if got := (screen{Overview: o}).turnover(); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+	in.Snapshot.Now = in.Snapshot.Now.Add(time.Hour)
+	if got := overview.Of(in).Money.TerminatedSince; !got.IsZero() {
+		t.Errorf("after an hour, terminations are counted since %s", got)
+	}
+}
+
+func TestBarsGiveWayToBudgets(t *testing.T) {
+	var out strings.Builder
+	printOverview(&out, &overview.Overview{Queues: []overview.Queue{{
+		Name: strings.Repeat("q", 24), Used: 12_000, Waiting: 10, Budget: &overview.Budget{Allowed: 5000e6, Spent: 1200e6},
+	}}}, false)
+	if !strings.Contains(out.String(), "$1,200   $5,000  12 over quota, 10 waiting\n") {
+		t.Errorf("got\n%s", &out)
+	}
+}

@@ -37,8 +37,8 @@ func NewStatusCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "status",
 		Short: "Show what is wrong in the cluster, what it costs, and who uses it",
-		Long: `Prints the state of the cluster on one screen: problems and their remedies, costs, queues, node groups and
-recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
+		Long: `Prints the state of the cluster on one screen: problems and their remedies, costs, queues with their monthly
+budgets, node groups and recent activity. It shows only what you may see. You need permission to connect to capmgr's pods:
 see docs/admin/teams.md#give-a-team-access-to-capmgr.`,
 		Example: `  capmgr status
   capmgr status --all
@@ -74,7 +74,7 @@ see docs/admin/teams.md#give-a-team-access-to-capmgr.`,
 		},
 	}
 	at.add(cmd.Flags())
-	cmd.Flags().BoolVar(&all, "all", false, "list all problems, waiting workloads, queues and node groups, not only the first ones")
+	cmd.Flags().BoolVar(&all, "all", false, "also list the running workloads, and all problems, waiting workloads, queues and node groups")
 	cmd.Flags().BoolVarP(&watch, "watch", "w", false, "update the screen until Ctrl-C; without a terminal, print once")
 	AddOutputFlag(cmd, &output, "", "json")
 	return cmd

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -43,5 +44,17 @@ func TestHeadlineNamesTheWorkload(t *testing.T) {
 	p.pass(10 * time.Minute)
 	if status := prints(t, "status --playground"); !strings.HasPrefix(status, "long cannot start: ") {
 		t.Errorf("got\n%s", status)
+	}
+}
+
+func TestStatusShowsBudgetsAndRunningWorkloads(t *testing.T) {
+	startExample(t)
+	budget := regexp.MustCompile(`\nresearch .* 16 +\$3,\d{3} +\$5,000\n`)
+	if out := prints(t, "status --playground", "SPENT", "BUDGET"); !budget.MatchString(out) || strings.Contains(out, "RUNNING") {
+		t.Errorf("got\n%s", out)
+	}
+	train := regexp.MustCompile(`\nraycluster/default/train +research +8 +\$11.34 `)
+	if out := prints(t, "status --playground --all"); !train.MatchString(out) {
+		t.Errorf("got\n%s", out)
 	}
 }

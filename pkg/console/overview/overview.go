@@ -63,6 +63,8 @@ type Overview struct {
 	// Waiting has the workloads that have waited longest, and MoreWaiting counts the others.
 	Waiting     []WaitingWorkload `json:"waiting"`
 	MoreWaiting int               `json:"moreWaiting,omitempty"`
+	// Running has the workloads with pods on nodes, the largest first. Only CompleteFor lists them.
+	Running []Workload `json:"running,omitempty"`
 
 	Money Money `json:"money"`
 	GPUs  Usage `json:"gpus"`
@@ -104,9 +106,11 @@ type Money struct {
 	// Assumed counts the nodes whose price is neither configured nor current.
 	Assumed int `json:"assumed,omitempty"`
 
-	// Launched and Terminated count the nodes of the last hour. Terminations from before the manager started are missing.
+	// Launched and Terminated count the nodes of the last hour.
 	Launched   int `json:"launched"`
 	Terminated int `json:"terminated"`
+	// TerminatedSince is when the manager started, if that was within the last hour. Earlier terminations are not counted.
+	TerminatedSince time.Time `json:"terminatedSince,omitzero"`
 }
 
 // Usage says how many GPUs exist and how many of them pods use, in thousandths of a GPU.
@@ -146,9 +150,11 @@ func Of(in Input) *Overview {
 // For returns the overview as a viewer may see it.
 func (o *Overview) For(viewer Viewer) *Overview { return o.limitedTo(viewer, maxProblems, maxWaiting) }
 
-// CompleteFor is like For, but lists all problems and all waiting workloads.
+// CompleteFor is like For, but lists all problems, and all waiting and running workloads.
 func (o *Overview) CompleteFor(viewer Viewer) *Overview {
-	return o.limitedTo(viewer, math.MaxInt, math.MaxInt)
+	out, in := o.limitedTo(viewer, math.MaxInt, math.MaxInt), o.all.Input
+	out.Running = slices.DeleteFunc(workloadsOf(in, viewer.of(in), viewer.sees), func(w Workload) bool { return !w.Running })
+	return out
 }
 
 func (o *Overview) limitedTo(viewer Viewer, mostProblems, mostWaiting int) *Overview {

@@ -1,6 +1,8 @@
 package overview
 
 import (
+	"time"
+
 	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -9,6 +11,9 @@ import (
 func moneyOf(in Input) Money {
 	s, tariff, isListed := in.Snapshot, billing.NewTariff(in.Snapshot), map[string]bool{}
 	m := Money{Terminated: in.History.terminatedWithinHour(s.Now)}
+	if s.Now.Sub(in.History.started) < time.Hour {
+		m.TerminatedSince = in.History.started
+	}
 	for _, g := range s.NodeGroups {
 		for _, i := range g.Instances {
 			isListed[i.Node] = true

@@ -25,12 +25,21 @@ type Queue struct {
 	Quota int64 `json:"quotaMilliGPU"`
 	Limit int64 `json:"limitMilliGPU"`
 
+	// Budget is nil if the queue has no monthly budget of its own, if its spending is unknown, or if the viewer may not see it.
+	Budget *Budget `json:"budget,omitempty"`
+
 	// Waiting is the number of workloads that wait.
 	Waiting int `json:"waiting,omitempty"`
 	// Lenders is set if the queue is over its quota. It lists the siblings with unused quota, largest amount first.
 	Lenders []string `json:"lenders,omitempty"`
 	// State is "at limit", "owed" (below its fair share) or "over" (above it). It is empty if none of these applies.
 	State string `json:"state,omitempty"`
+}
+
+// Budget compares what a queue and its descendants have spent in this month with what they may spend.
+type Budget struct {
+	Allowed snapshot.Dollars `json:"allowedMicroDollars"`
+	Spent   snapshot.Dollars `json:"spentMicroDollars"`
 }
 
 // These are the values of Queue.State.
@@ -143,6 +152,9 @@ func (t *tree) addChildren(parent string, depth int) (total backlog) {
 		}
 		if status := t.Plan.Queue(q.Name); status != nil {
 			out.Used, out.FairShare = status.Allocated.MilliGPU, status.FairShare.MilliGPU
+			if b := status.Budget; b != nil && t.Snapshot.PastUsage != nil {
+				out.Budget = &Budget{Allowed: b.Allowed, Spent: b.Spent}
+			}
 		}
 		t.queues = append(t.queues, out)
 		b := t.backlogs[q.Name].add(t.addChildren(q.Name, depth+1))

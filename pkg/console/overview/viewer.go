@@ -138,14 +138,23 @@ func (v view) event(r record) Event {
 	return Event{Time: r.time, Text: v.renderPast(r.text), Hourly: r.hourly}
 }
 
-// queues returns the queues that the viewer may open. A viewer who may not see all queues gets a flat list instead of a tree.
+// queues returns the queues that the viewer may open. A viewer who may not see all queues gets a flat list instead of a tree. As in
+// the reports on spending, only a viewer who may see nodes learns what other teams have spent.
 func (v view) queues(all []Queue) (out []Queue) {
-	if v.Queues {
+	if v.Queues && v.Nodes {
 		return all
 	}
+	if v.Queues {
+		out = make([]Queue, 0, len(all))
+	}
 	for _, q := range all {
-		if v.ownQueues[q.Name] {
+		if !v.ownQueues[q.Name] {
+			q.Budget = nil
+		}
+		if !v.Queues {
 			q.Parent, q.Depth, q.Lenders = "", 0, nil
+		}
+		if v.opensQueue(q.Name) {
 			out = append(out, q)
 		}
 	}
