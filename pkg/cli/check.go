@@ -12,13 +12,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/workload/manifest"
 )
 
-// NewCheckCommand returns the command that validates a configuration file.
+// NewCheckCommand returns the command that validates configurations and manifests.
 func NewCheckCommand() *cobra.Command {
-	return &cobra.Command{
-		Use:   "check FILE",
-		Short: "Validate a configuration file",
+	cmd := &cobra.Command{
+		Use:   "check FILE | -f FILE...",
+		Short: "Validate a configuration file or manifests",
 		Long: `Validates a configuration file in the same way as the manager, and prints every invalid field. It also warns about
 settings that are valid but rarely intended. It needs no cluster.
 
@@ -27,30 +28,62 @@ FILE may also have values of the chart. The configuration that results from conf
 FILE may also have Kubernetes manifests of any kind. check then warns about mistakes in the workloads and Queues, and says which
 objects it has checked.
 
-The exit status is 0 if the file is valid, even with warnings, and 255 if it is not.`,
-		Args: cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			data, err := config.ReadFile(args[0])
-			if err != nil {
-				return err
-			}
-			if text, others := splitConfiguration(data); text != nil {
-				Warn(cmd, args[0]+": the chart and --config need the configuration in a file of its own")
-				fmt.Fprintf(cmd.OutOrStdout(), "%s: checked the configuration\n", args[0])
-				return errors.Join(checkConfiguration(cmd, args[0], text), checkManifests(cmd, args[0], others))
-			}
-			if objects, err := manifestsIn(data); err != nil {
-				return fmt.Errorf("%s: %w", args[0], err)
-			} else if len(objects) > 0 {
-				return checkManifests(cmd, args[0], objects)
-			}
-			if err := checkConfiguration(cmd, args[0], data); err != nil {
-				return err
-			}
-			_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", args[0])
-			return err
-		},
+With --filename, check takes several files and directories, as plan does, and checks each file by itself.
+
+The exit status is 0 if all files are valid, even with warnings, and 255 otherwise.`,
+		Example: `  capmgr check config.yaml
+  capmgr check -f job.yaml -f queues/`,
+		Args: cobra.MaximumNArgs(1),
+		RunE: runCheck,
 	}
+	AddFileFlags(cmd, "to check")
+	return cmd
+}
+
+// runCheck goes on after an invalid file, so that one run shows all mistakes.
+func runCheck(cmd *cobra.Command, args []string) error {
+	paths, recursive := fileFlags(cmd)
+	if len(args)+len(paths) == 0 {
+		return errors.New("pass the file to check, as an argument or with --filename")
+	}
+	var errs []error
+	for _, path := range slices.Concat(args, paths) {
+		files, err := manifest.Files(path, recursive)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", path, err))
+		}
+		for _, file := range files {
+			errs = append(errs, checkFile(cmd, file))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func checkFile(cmd *cobra.Command, path string) (err error) {
+	var data []byte
+	if path == "-" {
+		path = "standard input"
+		if data, err = config.ReadText(cmd.InOrStdin()); err != nil {
+			return fmt.Errorf("read %s: %w", path, err)
+		}
+	} else if data, err = config.ReadFile(path); err != nil {
+		return err
+	}
+	if text, others := splitConfiguration(data); text != nil {
+		Warn(cmd, path+": the chart and --config need the configuration in a file of its own")
+		fmt.Fprintf(cmd.OutOrStdout(), "%s: checked the configuration\n", path)
+		return errors.Join(checkConfiguration(cmd, path, text), checkManifests(cmd, path, others))
+	}
+	if objects, err := manifestsIn(data); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	} else if len(objects) > 0 {
+		return checkManifests(cmd, path, objects)
+	}
+	if err := checkConfiguration(cmd, path, data); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintf(cmd.OutOrStdout(), "%s is valid\n", path)
+	return err
 }
 
 func checkConfiguration(cmd *cobra.Command, path string, data []byte) error {

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 func TestCheck(t *testing.T) {
@@ -58,6 +59,40 @@ func TestCheckWarnsAboutRareSettings(t *testing.T) {
 		err := cmd.ExecuteContext(t.Context())
 		if got := warnings.String(); err != nil || (got == "") != (want == "") || !strings.Contains(got, want) {
 			t.Errorf("%q: got the warnings %q and the error %v, want %q", settings, got, err, want)
+		}
+	}
+}
+
+func TestCheckTakesFilesAsPlanDoes(t *testing.T) {
+	const queue = "{apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: NAME}}"
+	t.Chdir(t.TempDir())
+	err := os.CopyFS("all", fstest.MapFS{
+		"a.yaml":       {Data: []byte(strings.Replace(queue, "NAME", "a", 1))},
+		"notes.txt":    {Data: []byte("not a manifest")},
+		"below/b.yaml": {Data: []byte(strings.Replace(queue, "NAME", "b", 1))},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	const a, b = "all/a.yaml: checked 1 Queue: a\n", "all/below/b.yaml: checked 1 Queue: b\n"
+	for args, want := range map[string]string{
+		"-f all":                        a,
+		"-f all -R":                     a + b,
+		"all/a.yaml -f all/below":       a + b,
+		"-f -":                          "standard input: checked 1 Queue: NAME\n",
+		"-f missing.yaml -f all/a.yaml": a + "read configuration: open missing.yaml: no such file or directory",
+		"":                              "pass the file to check, as an argument or with --filename",
+	} {
+		cmd, out := NewRoot(nil), &strings.Builder{}
+		cmd.SetIn(strings.NewReader(queue))
+		cmd.SetOut(out)
+		cmd.SetErr(io.Discard)
+		cmd.SetArgs(strings.Fields("check " + args))
+		if err := cmd.ExecuteContext(t.Context()); err != nil {
+			out.WriteString(err.Error())
+		}
+		if out.String() != want {
+			t.Errorf("check %s: got %q, want %q", args, out, want)
 		}
 	}
 }

@@ -46,9 +46,7 @@ A Ray head without any of its requested workers does not count as running.`,
 		},
 	}
 	at.add(cmd.Flags())
-	cmd.Flags().StringArrayP("filename", "f", nil,
-		"file or directory with new workloads; can be repeated; - is standard input")
-	cmd.Flags().BoolP("recursive", "R", false, "also read the subdirectories of --filename")
+	AddFileFlags(cmd, "with new workloads")
 	AddOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }

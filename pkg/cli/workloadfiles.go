@@ -30,10 +30,22 @@ func ReadWorkloads(cmd *cobra.Command) (Workloads, error) {
 	return WorkloadsAmong(cmd, objects)
 }
 
-// ReadFiles returns all objects in the files that the flags of the plan command name.
+// AddFileFlags adds the flags by which kubectl takes files. content completes the phrase "file or directory".
+func AddFileFlags(cmd *cobra.Command, content string) {
+	cmd.Flags().StringArrayP("filename", "f", nil, "file or directory "+content+"; can be repeated; - is standard input")
+	cmd.Flags().BoolP("recursive", "R", false, "also read the subdirectories of --filename")
+}
+
+// fileFlags returns the values of the flags that AddFileFlags has added.
+func fileFlags(cmd *cobra.Command) (paths []string, recursive bool) {
+	paths, _ = cmd.Flags().GetStringArray("filename")
+	recursive, _ = cmd.Flags().GetBool("recursive")
+	return paths, recursive
+}
+
+// ReadFiles returns all objects in the files that the flags of AddFileFlags name.
 func ReadFiles(cmd *cobra.Command) ([]*unstructured.Unstructured, error) {
-	paths, _ := cmd.Flags().GetStringArray("filename") // NewPlanCommand defines both flags.
-	recursive, _ := cmd.Flags().GetBool("recursive")
+	paths, recursive := fileFlags(cmd)
 	if len(paths) == 0 {
 		return nil, errors.New("pass the file of a workload with --filename")
 	}
@@ -70,7 +82,7 @@ func WorkloadsAmong(cmd *cobra.Command, objects []*unstructured.Unstructured) (w
 		}
 	}
 	if len(w.Manifests) == 0 {
-		paths, _ := cmd.Flags().GetStringArray("filename")
+		paths, _ := fileFlags(cmd)
 		return w, fmt.Errorf("there is no workload to simulate in %s, only %s",
 			strings.Join(paths, ", "), strings.Join(w.LeftOut, ", "))
 	}

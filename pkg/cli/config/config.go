@@ -3,6 +3,7 @@ package config
 
 import (
 	"fmt"
+	"io"
 	"strings"
 
 	"sigs.k8s.io/yaml"
@@ -40,6 +41,9 @@ func ReadFile(path string) ([]byte, error) {
 	}
 	return data, nil
 }
+
+// ReadText is like ReadFile for a text that is not in a file.
+func ReadText(in io.Reader) ([]byte, error) { return input.ReadText(in, maxSize) }
 
 func parse(path string, data []byte, warn func(string)) (*v1alpha1.Config, error) {
 	config, warnings, err := v1alpha1.ParseConfig(data)

@@ -28,7 +28,7 @@ const maxFileSize input.MiB = 16
 // ReadObjects reads files and directories as kubectl does. The path "-" stands for standard input.
 func ReadObjects(stdin io.Reader, paths []string, recursive bool) (all []*unstructured.Unstructured, err error) {
 	for _, path := range paths {
-		files, err := manifestFiles(path, recursive)
+		files, err := Files(path, recursive)
 		if err != nil {
 			return nil, fmt.Errorf("read manifests in %s: %w", path, err)
 		}
@@ -46,8 +46,8 @@ func ReadObjects(stdin io.Reader, paths []string, recursive bool) (all []*unstru
 	return all, nil
 }
 
-// manifestFiles returns the manifest files in a directory. Any other path is returned unchanged.
-func manifestFiles(path string, recursive bool) (files []string, err error) {
+// Files returns the manifest files in a directory. Any other path is returned unchanged.
+func Files(path string, recursive bool) (files []string, err error) {
 	if info, _ := os.Stat(path); info == nil || !info.IsDir() {
 		return []string{path}, nil
 	}
