@@ -17,6 +17,7 @@ import (
 	"github.com/jedib0t/go-pretty/v6/table"
 	"github.com/jedib0t/go-pretty/v6/text"
 	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
@@ -40,6 +41,9 @@ type simulateOptions struct {
 	spotShortage                                  string
 	others                                        otherSystemsOptions
 
+	// files has the objects of --filename.
+	files []*unstructured.Unstructured
+
 	// warnings receives the warnings about the trace and the Queues.
 	warnings io.Writer
 	// rejectsFormerTraces rejects a trace that only earlier versions accepted.
@@ -55,20 +59,25 @@ func newSimulateCommand() *cobra.Command {
 with three other systems on the same node groups: a gang scheduler with Cluster Autoscaler, kube-scheduler with Cluster
 Autoscaler, and a gang scheduler with Karpenter.
 
-It needs no cluster and no cloud account.
+It needs no cluster and no cloud account. With --filename, it reads Karpenter's NodePools and node classes, and Queues.
 For the columns of a trace, see docs/reference/formats.md#the-trace
 For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 		Example: `  capmgr simulate --trace week.csv --config config.yaml --page week.html
+  capmgr simulate --trace week.csv -f nodepool.yaml -f queues.yaml
   capmgr simulate --trace week.csv --snapshot cluster.json.gz`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			setLogger(errorsOnly)
-			if o.snapshot != "" && !cmd.Flags().Changed("config") {
-				o.config = "" // Use the snapshot's configuration.
-			} else if _, err := os.Stat(o.config); err != nil && !cmd.Flags().Changed("config") {
-				return errors.New("a simulation needs node groups: pass --snapshot, or --config with a file such as docs/simulate/config.yaml")
-			}
 			o.warnings = cmd.ErrOrStderr()
+			if err := o.readFiles(cmd); err != nil {
+				return err
+			}
+			if (o.snapshot != "" || o.hasNodePools()) && !cmd.Flags().Changed("config") {
+				o.config = "" // Use the snapshot's configuration, or one for the NodePools.
+			} else if _, err := os.Stat(o.config); err != nil && !cmd.Flags().Changed("config") {
+				return errors.New("a simulation needs node groups: pass --snapshot, a NodePool with --filename, " +
+					"or --config with a file such as docs/simulate/config.yaml")
+			}
 			return o.run(cmd.Context(), cmd.OutOrStdout())
 		},
 	}
@@ -95,6 +104,7 @@ For what is simulated, see docs/use/plan-and-simulate.md#what-is-simulated`,
 	f.Float64Var(&o.spareFactor, "spare-factor", 0,
 		"let capmgr keep spare GPUs, as a CapacityBuffer with this "+v1alpha1.SpareFactorAnnotation+" does")
 	o.others.addFlags(cmd)
+	cli.AddFileFlags(cmd, "with NodePools, node classes and Queues")
 	f.StringVar(&o.page, "page", "", "write an HTML page with charts to this file")
 	f.StringVarP(&o.output, "output", "o", "text", "text or json")
 	if err := cmd.MarkFlagRequired("trace"); err != nil {
@@ -114,7 +124,7 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 	case math.IsNaN(o.expect) || o.expect < 0 || o.expect > 100:
 		return fmt.Errorf("--expected-runtime must be from 0 to 100; got %g", o.expect)
 	}
-	r, err := o.replay()
+	r, err := o.replay(ctx)
 	if err != nil {
 		return err
 	}
@@ -170,17 +180,16 @@ func simulationProgress(finished, jobs int, elapsed time.Duration) string {
 }
 
 // replay reads the trace, the configuration and the other files that the flags name.
-func (o simulateOptions) replay() (*replay.Replay, error) {
+func (o simulateOptions) replay(ctx context.Context) (*replay.Replay, error) {
 	r := &replay.Replay{SpareFactor: o.spareFactor, SpotLifetimes: map[string]time.Duration{}}
-	var cluster *simulate.ClusterSnapshot // Without a snapshot, instance types follow from the names of the node groups.
-	var err error
-	if o.snapshot != "" {
-		if cluster, err = loadSnapshot(o.snapshot); err != nil {
-			return nil, err
-		}
+	cluster, err := o.cluster(ctx) // Without a cluster, instance types follow from the names of the node groups.
+	if err != nil {
+		return nil, err
+	}
+	if cluster != nil {
 		r.Config, r.Queues = cluster.Config, cluster.Queues()
 	}
-	if o.config != "" {
+	if o.config != "" && !o.hasNodePools() {
 		if r.Config, err = config.Load(o.config); err != nil {
 			return nil, err
 		}
@@ -203,10 +212,8 @@ func (o simulateOptions) replay() (*replay.Replay, error) {
 		return groups
 	}
 	r.BootTime = replay.BootTimes(r.Config, o.bootVariation)
-	if o.queues != "" {
-		if r.Queues, err = readQueues(o.queues); err != nil {
-			return nil, err
-		}
+	if r.Queues, err = o.queuesInsteadOf(r.Queues); err != nil {
+		return nil, err
 	}
 	r.Jobs, err = o.jobs()
 	return r, cmp.Or(err, o.setCloud(r), o.others.apply(r))
@@ -298,7 +305,7 @@ func (o simulateOptions) writePage(c *replay.Comparison) error {
 	if err := report.Write(file, report.Input{
 		Comparison: c,
 		Trace:      filepath.Base(o.trace),
-		Config:     filepath.Base(o.config),
+		Config:     filepath.Base(cmp.Or(o.config, o.snapshot, "the given NodePools")),
 		Setting:    setting,
 	}); err != nil {
 		return err
