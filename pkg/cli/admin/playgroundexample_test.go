@@ -86,6 +86,10 @@ func TestExampleOpensWithAPast(t *testing.T) {
 func TestExampleShowsWhatCapmgrOffers(t *testing.T) {
 	p := startExample(t)
 	p.shows("/ui/spending/", "Spent in October", "GPU utilization", "Saved with Spot")
+	wasters := prints(t, "usage --playground --since 30d --by workload --sort-by wasted")
+	if !regexp.MustCompile(`WORKLOAD.*\n *raycluster/scratch `).MatchString(wasters) {
+		t.Errorf("the forgotten cluster is not the most wasteful workload:\n%s", wasters)
+	}
 	p.shows("/ui/spending/?period=7d", "to October 28, 14:00 UTC", "research")
 	p.shows("/ui/spending/?period=last-month", "Nothing is recorded")
 	p.shows("/ui/spending/?period=x", "period must be")

@@ -12,6 +12,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cli/config"
@@ -92,6 +93,18 @@ func (s jobSeries) submit(cluster *playground.Playground, scheduler string, rand
 	}
 }
 
+// forgetCluster schedules a RayCluster that is used on a Friday afternoon, and found a week later. It gives the reports on waste something to show.
+func forgetCluster(cluster *playground.Playground) error {
+	objects, _, err := playgroundObjects(string(exampleFile("scratch.yaml")))
+	if err != nil {
+		return fmt.Errorf("scratch.yaml: %w", err)
+	}
+	created := time.Date(2026, time.October, 9, 13, 0, 0, 0, time.UTC)
+	cluster.CreateAt(created, objects[0])
+	cluster.Forget(types.NamespacedName{Namespace: metav1.NamespaceDefault, Name: "scratch"}, created.Add(4*time.Hour), created.AddDate(0, 0, 7))
+	return nil
+}
+
 // livePast simulates the example from exampleBegins to exampleOpens. It uses the built-in files, so that the history stays the
 // same after the user has edited their copies.
 func livePast(ctx context.Context, cluster *playground.Playground) error {
@@ -102,6 +115,9 @@ func livePast(ctx context.Context, cluster *playground.Playground) error {
 	random := rand.New(rand.NewPCG(1, 1)) //nolint:gosec // The example has to be the same each time.
 	for _, series := range exampleJobs {
 		series.submit(cluster, loaded.SchedulerNames[0], random)
+	}
+	if err := forgetCluster(cluster); err != nil {
+		return err
 	}
 	// The charts of the last day get a sample only when there is a cycle, and an idle simulation runs none.
 	for at := exampleOpens.Add(-25 * time.Hour); at.Before(exampleOpens); at = at.Add(15 * time.Minute) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -29,6 +30,8 @@ type Playground struct {
 	durations map[string]time.Duration
 	// ended records the gangs that have been ended. A gang exists until its pods have terminated, and must not be ended again in that time.
 	ended map[snapshot.GangID]time.Time
+	// idle has the workloads whose programs have stopped working.
+	idle map[types.NamespacedName]bool
 }
 
 // New returns a Playground that starts with a cluster. observe is called after each scheduling cycle.
@@ -38,6 +41,7 @@ func New(start *simulate.ClusterSnapshot, observe func(*snapshot.Snapshot, *plan
 		return nil, err
 	}
 	p := &Playground{world: w, durations: map[string]time.Duration{}, ended: map[snapshot.GangID]time.Time{}}
+	p.idle = map[types.NamespacedName]bool{}
 	p.clock = &simulate.Clock{World: w, BootTime: p.bootTime, Applied: func(done *plan.Plan) { observe(w.Decided(), done) }}
 	w.ExpectNodes()
 	return p, nil

@@ -30,6 +30,18 @@ func (p *Playground) InventPrograms() {
 	}
 }
 
+// Forget lets a RayCluster stop working at one time, and deletes it only at a later one. It needs InventPrograms.
+func (p *Playground) Forget(cluster types.NamespacedName, from, until time.Time) {
+	p.clock.At(from, func() error {
+		p.idle[cluster] = true
+		return nil
+	})
+	p.clock.At(until, func() error {
+		delete(p.idle, cluster)
+		return p.world.DeleteRayCluster(cluster.Namespace, cluster.Name)
+	})
+}
+
 // pullImage gives a pod with a missing image the status that a kubelet reports between its attempts to pull it.
 func pullImage(pod *corev1.Pod, _ time.Time) (next time.Time) {
 	k := slices.IndexFunc(pod.Spec.Containers, func(c corev1.Container) bool { return strings.HasSuffix(c.Image, missingTag) })
@@ -55,7 +67,7 @@ func (p *Playground) measureGPUs() {
 			if g == nil {
 				continue
 			}
-			percent := utilization(g)
+			percent := p.utilization(g)
 			device := &dcgm.Device{Works: percent > 0, Measured: true, Percent: percent}
 			reading[types.NamespacedName{Namespace: pod.Namespace, Name: pod.Name}] = slices.Repeat([]*dcgm.Device{device}, int(pod.Request.MilliGPU/1000))
 			if pod.GPUsInUse && !device.Works && !pod.Terminating { // Only a later reading shows that the work has ended.
@@ -67,9 +79,9 @@ func (p *Playground) measureGPUs() {
 }
 
 // utilization returns a percentage that differs between workloads, but is the same each time that the playground starts.
-func utilization(g *snapshot.Gang) float64 {
+func (p *Playground) utilization(g *snapshot.Gang) float64 {
 	const least, spread = 45, 50
-	if g.End != nil || g.Health == snapshot.Failing {
+	if g.End != nil || g.Health == snapshot.Failing || p.idle[types.NamespacedName{Namespace: g.Namespace, Name: g.Name}] {
 		return 0
 	}
 	return float64(least + crc32.ChecksumIEEE([]byte(g.Name))%spread)
