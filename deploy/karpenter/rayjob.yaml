@@ -1,10 +1,21 @@
-# A RayJob that prints the name of its GPU. See docs/nodes/karpenter.md.
+# A RayJob with two workers that prints the names of their GPUs. See docs/nodes/karpenter.md and docs/nodes/auto-scaling-groups.md.
 apiVersion: ray.io/v1
 kind: RayJob
 metadata: {name: first}
 spec:
-  entrypoint: nvidia-smi --list-gpus
-  entrypointNumGpus: 1
+  entrypoint: |-
+    python -c "
+    import ray, subprocess
+
+    @ray.remote(num_gpus=1)
+    class Worker:
+        def gpu(self):
+            return subprocess.check_output(['nvidia-smi', '--list-gpus'], text=True).strip()
+
+    workers = [Worker.remote(), Worker.remote()]
+    for worker in workers:
+        print(ray.get(worker.gpu.remote()))
+    "
   shutdownAfterJobFinishes: true
   submitterPodTemplate:
     spec:
@@ -16,7 +27,7 @@ spec:
     headGroupSpec:
       template:
         spec:
-          # The head can share the new node if no other node has room for it.
+          # The head can share a new node if no other node has room for it.
           tolerations: *tolerations
           containers:
           - name: ray-head
@@ -25,12 +36,11 @@ spec:
               limits: {cpu: "1", memory: 4Gi}
     workerGroupSpecs:
     - groupName: gpu
-      replicas: 1
-      minReplicas: 1
-      maxReplicas: 1
+      replicas: 2
+      minReplicas: 2
+      maxReplicas: 2
       template:
         spec:
-          nodeSelector: {node.kubernetes.io/instance-type: g5.xlarge} # one A10G
           tolerations: *tolerations
           containers:
           - name: ray-worker

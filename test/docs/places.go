@@ -10,9 +10,10 @@ const (
 	Playground   Place = "TestPlaygroundProgram in pkg/cli/admin"
 	Offline      Place = "TestDocumentedCommands in pkg/cli/admin" // no cluster
 	Cluster      Place = "TestGuides in test/e2e"                  // API server, KubeRay and fake AWS
-	Installation Place = "TestInstallation in test/e2e"            // the chart
-	Upgrade      Place = "TestUpgradeOfInstallation in test/e2e"   // an earlier version, or no Helm
-	Migration    Place = "TestMovingFromKAI in test/e2e"           // stand-ins for KAI Scheduler
+	FirstJob     Place = "TestFirstJobOnAutoScalingGroups in test/e2e"
+	Installation Place = "TestInstallation in test/e2e"          // the chart
+	Upgrade      Place = "TestUpgradeOfInstallation in test/e2e" // an earlier version, or no Helm
+	Migration    Place = "TestMovingFromKAI in test/e2e"         // stand-ins for KAI Scheduler
 	Kind         Place = "make test-kind"
 	Karpenter    Place = "make test-karpenter"
 	KarpenterAWS Place = "make test-karpenter-aws"
@@ -30,6 +31,7 @@ var rules = []struct {
 }{
 	{"", `make |go `, Nowhere, "CI runs the targets of the Makefile"},
 	{"", `git clone `, Nowhere, "needs the Internet"},
+	{"", `curl .*/releases/download/|sha256sum |sudo tar |gh attestation `, Nowhere, "needs a published release"},
 	{"", `.* --watch\b`, Nowhere, "does not end"},
 	{"", `capmgr playground$`, Nowhere, "does not end; TestPlaygroundProgram in pkg/cli/admin starts it"},
 	{"docs/start/try.md", `capmgr .*playground`, Playground, ""},
@@ -48,10 +50,9 @@ var rules = []struct {
 	{"", `helm upgrade .*observability`, Nowhere, "needs the Prometheus Operator; make verify-alerts checks the files"},
 	{"", `capmgr (status|ui|usage|plan -f)\b`, Nowhere, "needs a pod of capmgr"},
 	{"", `kubectl .* eks test-launch`, Nowhere, "needs a pod of capmgr; TestTestLaunch in test/e2e runs the command"},
-	{"", `kubectl port-forward |curl `, Nowhere, "needs a real Ray head"},
+	{"", `kubectl (port-forward|wait rayjob/first|logs job/first)\b|curl `, Nowhere, "needs a real Ray head"},
 
 	{"docs/nodes/karpenter.md", `kubectl apply .*nodepool.yaml`, KarpenterAWS, ""},
-	{"docs/nodes/karpenter.md", `kubectl (wait rayjob|logs)`, Nowhere, "needs a real Ray head"},
 	{"docs/nodes/karpenter.md", `kubectl |capmgr `, Karpenter, ""},
 
 	{"docs/admin/upgrade.md", ``, Upgrade, ""},
@@ -71,9 +72,13 @@ func (c Command) Place() (place Place, reason string) {
 		return ArgoCD, ""
 	}
 	for _, r := range rules {
-		if (r.page == "" || r.page == c.Page) && regexp.MustCompile("^(?s:"+r.command+")").MatchString(c.Text) {
-			return r.place, r.reason
+		if (r.page != "" && r.page != c.Page) || !regexp.MustCompile("^(?s:"+r.command+")").MatchString(c.Text) {
+			continue
 		}
+		if r.place == Cluster && c.Page == "docs/nodes/auto-scaling-groups.md" && c.Section == "Run a RayJob" {
+			return FirstJob, ""
+		}
+		return r.place, r.reason
 	}
 	return "", ""
 }
