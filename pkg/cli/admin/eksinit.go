@@ -130,16 +130,19 @@ func (o eksInit) configure(ctx context.Context, found aws.Cluster) error {
 		fmt.Fprintln(o.notes, version.WithLinks("\nSee docs/nodes/auto-scaling-groups.md for what capmgr needs."))
 		return cli.ExitCode(1)
 	}
-	fmt.Fprintf(o.notes, `
+	image, where := " \\\n    --set image.repository=REGISTRY/capmgr", "Run the last two in a checkout. To build the image, see docs/start/install.md."
+	if version.IsRelease() {
+		image, where = "", "Run the script in a clone of the repository, as docs/start/install.md describes."
+	}
+	fmt.Fprint(o.notes, version.WithLinks(fmt.Sprintf(`
 Save the configuration as config.yaml. Then see what to change in AWS and in the cluster, create the IAM role, and install capmgr:
 
   capmgr doctor --config config.yaml
   deploy/eks/role.sh %s NODE_ROLE %s   # NODE_ROLE is the IAM role of the GPU nodes
-  helm install capmgr deploy/chart --namespace capmgr-system --create-namespace --wait --set-file config=config.yaml \
-    --set image.repository=REGISTRY/capmgr
+  helm install capmgr deploy/chart --namespace capmgr-system --create-namespace --wait --set-file config=config.yaml%s
 
 %s
-`, o.cluster, strings.Join(instanceTypesOf(groups), " "), version.WithLinks("Run the last two in a checkout. To build the image, see docs/start/install.md."))
+`, o.cluster, strings.Join(instanceTypesOf(groups), " "), image, where)))
 	return nil
 }
 

@@ -11,7 +11,11 @@ var (
 	releaseVersion = regexp.MustCompile(`^v\d+\.\d+\.\d+$`)
 	// fileToRead matches the path of a documentation page or an IAM policy in the repository, with an optional line number.
 	fileToRead = regexp.MustCompile(`(^|[\s(])((?:docs|deploy)/[\w/-]+\.(?:md|json))(?::(\d+))?`)
+	oneCRD     = regexp.MustCompile(` (deploy/chart/crds/[\w.]+\.yaml)`)
 )
+
+// IsRelease reports whether this version has a published chart and images.
+func IsRelease() bool { return releaseVersion.MatchString(Get()) }
 
 // WithLinks replaces repository paths in a text with URLs, for users who have no checkout. Only releases have a published chart, so
 // other versions keep the path of the chart.
@@ -21,6 +25,7 @@ func withLinks(text, version string) string {
 	ref := "main"
 	if releaseVersion.MatchString(version) {
 		ref = version
+		text = oneCRD.ReplaceAllString(text, " https://raw.githubusercontent.com/capmgr/capmgr/"+version+"/$1")
 		text = strings.NewReplacer(
 			" deploy/chart/crds", " "+repository+"/releases/download/"+version+"/capmgr-crds.yaml",
 			" deploy/chart ", " oci://ghcr.io/capmgr/charts/capmgr --version "+version[1:]+" ").Replace(text)

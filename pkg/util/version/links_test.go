@@ -8,6 +8,7 @@ func TestWithLinks(t *testing.T) {
 		{"1070ff0", "helm upgrade capmgr deploy/chart --wait", "helm upgrade capmgr deploy/chart --wait"},
 		{"v1.2.3", "capmgr deploy/chart --wait", "capmgr oci://ghcr.io/capmgr/charts/capmgr --version 1.2.3 --wait"},
 		{"v1.2.3", "-f deploy/chart/crds", "-f " + repository + "/releases/download/v1.2.3/capmgr-crds.yaml"},
+		{"v1.2.3", "-f deploy/chart/crds/a.io_b.yaml", "-f https://raw.githubusercontent.com/capmgr/capmgr/v1.2.3/deploy/chart/crds/a.io_b.yaml"},
 		{"v1.2.3", "deploy/eks/iam/a.json:7 (Tag)", repository + "/blob/v1.2.3/deploy/eks/iam/a.json#L7 (Tag)"},
 		{"v1.2.3", "kubectl exec deploy/capmgr", "kubectl exec deploy/capmgr"},
 	} {
