@@ -5,6 +5,7 @@
 #   tools/release.sh v1.2.3
 #   tools/release.sh v1.2.3 --check   only checks that the repository is ready for this version
 #
+# If REGISTRY is set, as in the release workflow, the chart must pull its images from there.
 # To build for one platform only, set PLATFORMS=linux/amd64 for the programs and ARCHITECTURES=amd64 for the image.
 set -euo pipefail
 cd -- "$(dirname -- "${BASH_SOURCE[0]}")/.."
@@ -18,7 +19,7 @@ fi
 # version's images.
 chart=$(awk '/^version:/ { print $2 }' deploy/chart/Chart.yaml)
 if [[ $version != "v$chart" ]]; then
-  echo "deploy/chart/Chart.yaml has version $chart: set version and appVersion for $version, and run make generate" >&2
+  echo "deploy/chart/Chart.yaml has version $chart: run tools/prepare-release.sh $version" >&2
   exit 1
 fi
 if ! grep -q -F "const next = \"$version\"" pkg/util/version/version.go; then
@@ -28,6 +29,15 @@ fi
 if [[ ! -d test/conformance/releases/$version ]]; then
   echo "test/conformance/releases/$version is missing: run test/conformance/releases/record.sh $version, and commit it" >&2
   exit 1
+fi
+if [[ -n ${REGISTRY:-} ]]; then
+  registry=$(tr '[:upper:]' '[:lower:]' <<<"$REGISTRY")
+  pulled=$(awk '$1 == "repository:" { print $2 }' deploy/chart/values.yaml | xargs)
+  if [[ $pulled != "$registry/capmgr $registry/capmgr-agent" ]]; then
+    echo "the release pushes its images to $registry, but the chart pulls $pulled:" \
+      "change the registry in deploy/chart/values.yaml and wherever else git grep finds it, and run make generate" >&2
+    exit 1
+  fi
 fi
 tools/release-notes.sh "$version" >/dev/null
 if [[ ${2:-} == --check ]]; then

@@ -57,12 +57,22 @@ func (p *Page) split(b Block) (out []Command) {
 				Page:    p.Path,
 				Line:    b.Line + k - strings.Count(text, "\n") + 1,
 				Section: b.Section,
-				Text:    strings.TrimSpace(text),
+				Text:    fromCheckout(strings.TrimSpace(text)),
 			})
 			text = ""
 		}
 	}
 	return out
+}
+
+var (
+	publishedChart = regexp.MustCompile(`oci://ghcr\.io/capmgr/charts/capmgr --version \S+`)
+	publishedCRDs  = regexp.MustCompile(`https://\S+/capmgr-crds\.yaml`)
+)
+
+// fromCheckout makes a command use the chart of this checkout, because the tests run before that chart is published.
+func fromCheckout(command string) string {
+	return publishedCRDs.ReplaceAllString(publishedChart.ReplaceAllString(command, "deploy/chart"), "deploy/chart/crds")
 }
 
 // Run runs the command with bash. If the page shows the command's output, or if the command is `capmgr explain`, it is

@@ -8,9 +8,12 @@ import (
 )
 
 // TestEveryCommandHasAPlace checks that each command runs in a test, or that a rule says why not.
-func TestEveryCommandHasAPlace(t *testing.T) {
+func TestEveryCommandHasAPlace(t *testing.T) { checkPlaces(t, readPages(t)) }
+
+func checkPlaces(t *testing.T, pages map[string]*Page) {
+	t.Helper()
 	counts := map[Place]int{}
-	for _, p := range readPages(t) {
+	for _, p := range pages {
 		for _, c := range p.Commands() {
 			place, reason := c.Place()
 			if place == "" || place == Nowhere && reason == "" {

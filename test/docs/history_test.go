@@ -19,7 +19,8 @@ func TestPagesNameNoCommits(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, release := range releases {
-			if commit := filepath.Base(filepath.Dir(release)); strings.Contains(string(text), commit[:7]) {
+			commit := filepath.Base(filepath.Dir(release))
+			if isVersion := strings.HasPrefix(commit, "v"); !isVersion && strings.Contains(string(text), commit[:7]) {
 				t.Errorf("%s names the commit %s", name, commit)
 			}
 		}

@@ -20,7 +20,12 @@ const (
 
 func readPages(t *testing.T) map[string]*Page {
 	t.Helper()
-	list, err := ReadPages(root)
+	return readPagesIn(t, root)
+}
+
+func readPagesIn(t *testing.T, dir string) map[string]*Page {
+	t.Helper()
+	list, err := ReadPages(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,8 +51,10 @@ func (p *Page) resolve(l Link) (target, anchor string, ok bool) {
 	return path.Join(path.Dir(p.Path), file), anchor, true
 }
 
-func TestLinks(t *testing.T) {
-	pages := readPages(t)
+func TestLinks(t *testing.T) { checkLinks(t, readPages(t)) }
+
+func checkLinks(t *testing.T, pages map[string]*Page) {
+	t.Helper()
 	for _, p := range pages {
 		for _, l := range p.Links {
 			target, anchor, ok := p.resolve(l)
@@ -130,12 +137,14 @@ func exists(pages map[string]*Page, target string) bool {
 }
 
 // Released programs and charts print links to the main branch, so these pages and headings have to stay.
-func TestReleasedLinks(t *testing.T) {
+func TestReleasedLinks(t *testing.T) { checkReleasedLinks(t, readPages(t)) }
+
+func checkReleasedLinks(t *testing.T, pages map[string]*Page) {
+	t.Helper()
 	links, err := os.ReadFile("testdata/released-links")
 	if err != nil {
 		t.Fatal(err)
 	}
-	pages := readPages(t)
 	for _, target := range strings.Fields(string(links)) {
 		if !exists(pages, target) {
 			t.Errorf("a release links to %s, which does not exist", target)

@@ -61,7 +61,7 @@ func TestReleaseNotes(t *testing.T) {
 // TestReleaseReadsTheVersionOfTheChart guards the first check of the release script, which otherwise runs only for a tag.
 func TestReleaseReadsTheVersionOfTheChart(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), root+"/tools/release.sh", "v999.0.0", "--check").CombinedOutput()
-	if err == nil || !regexp.MustCompile(`has version \d+\.\d+\.\S+: set version`).Match(out) {
+	if err == nil || !regexp.MustCompile(`has version \d+\.\d+\.\S+: run tools/prepare-release`).Match(out) {
 		t.Errorf("got %q and the error %v, want an error that names the version of the chart", out, err)
 	}
 }

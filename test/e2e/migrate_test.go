@@ -29,6 +29,9 @@ func TestMovingFromKAI(t *testing.T) {
 	if len(commands) != 4 {
 		t.Fatalf("the page has %d commands, want two for each way", len(commands))
 	}
+	if !strings.Contains(commands[0].Text, "--set") { // The published chart needs no image, but the preview must pass such flags on.
+		commands[0].Text += " --set image.repository=registry.example.com/capmgr"
+	}
 	run := func(c docs.Command, answers string) error {
 		ctx, cancel := context.WithTimeout(t.Context(), loadFactor*time.Minute)
 		defer cancel()

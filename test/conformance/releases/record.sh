@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Writes the directory of a version that is about to be released. After the release, set Last in doc.go.
+# Writes the directory of a version that is about to be released. tools/prepare-release.sh runs it.
 #
 #   test/conformance/releases/record.sh v1.2.3
 set -euo pipefail
@@ -15,6 +15,6 @@ done
 cp deploy/chart/values.yaml docs/simulate/cluster.json "test/conformance/releases/$last/state.yaml" "$dir"
 go test -count=1 ./test/conformance/releases -run 'TestNames|TestGoAPI' -record "$version"
 go test -count=1 ./pkg/cli/admin -run TestReleasedFlags -record "$version"
-make tools build fakeaws
+make demo-programs
 go test -count=1 ./test/e2e -run TestRecordRelease -record "$version"
 echo "If $version stores something that $last did not and that is missing in $dir/written.yaml, add it to $dir/state.yaml"
