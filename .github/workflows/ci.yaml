@@ -18,48 +18,38 @@ jobs:
       fail-fast: false
       matrix:
         phase: [test, e2e, ui, ray, variants, generated, fortnights, verify, race]
-    runs-on: ubuntu-latest
+        include:
+          - {phase: ray, packages: iproute2 wget}
+          - {phase: verify, packages: shellcheck}
+    # This image has a Python for which the oldest supported Ray is built. It also has Chromium and Node.js.
+    runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0} # The upgrade tests build earlier versions.
       # go.mod names the oldest patch release, which lacks the security fixes of the standard library.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         id: go
         with: {go-version: "1.26", check-latest: true, cache: false}
       # Each phase compiles other packages, and the cache of setup-go would keep only those of the fastest one.
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: ~/.cache/go-build
           key: go-${{ steps.go.outputs.go-version }}-${{ matrix.phase }}-${{ hashFiles('**/go.sum') }}
+      - run: sudo apt-get update && sudo apt-get install --yes python3-venv ${{ matrix.packages }}
       - if: matrix.phase == 'verify'
-        uses: hashicorp/setup-terraform@v3
+        uses: hashicorp/setup-terraform@v4
         with: {terraform_wrapper: false}
       - if: matrix.phase != 'ray'
         run: .ci/run ${{ matrix.phase }}
       # On Ubuntu, only root can create network namespaces.
       - if: matrix.phase == 'ray'
         run: sudo env "PATH=$PATH" .ci/run ray
-  # This job runs the two commands of the README, with the Bash and make that come with macOS.
-  macos:
-    runs-on: macos-latest
-    timeout-minutes: 90
-    steps:
-      - uses: actions/checkout@v4
-        with: {fetch-depth: 0}
-      - uses: actions/setup-go@v5
-        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
-      - run: make test
-      - timeout-minutes: 10
-        run: |
-          make playground >playground.log 2>&1 &
-          until address=$(grep -o -m 1 'http://[^ ]*' playground.log); do kill -0 $!; sleep 1; done
-          curl --fail --location --output /dev/null "$address"
   # Branch protection needs to require only this job. GitHub would count it as passed if it were skipped.
   ci:
     if: always()
-    needs: [phase, macos]
-    runs-on: ubuntu-latest
+    needs: phase
+    runs-on: ubuntu-24.04
     steps:
-      - env: {RESULTS: "${{ needs.phase.result }} ${{ needs.macos.result }}"}
-        run: test "$RESULTS" = 'success success'
+      - env: {RESULT: "${{ needs.phase.result }}"}
+        run: test "$RESULT" = success

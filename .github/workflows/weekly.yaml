@@ -41,28 +41,43 @@ jobs:
           # On Ubuntu, only root can create network namespaces.
           - run: sudo env "PATH=$PATH" make test-real-ray
           - run: make test-samples
-          - run: make test-simulation
+          - run: make test-simulation SEEDS=500
           - run: make test-simulation SEEDS=200 CGO_ENABLED=1 TESTFLAGS=-race
           - run: make test-upstream
           - run: make test-week
           - run: make verify-tidy
-    runs-on: ubuntu-latest
+    # This image has conda, Docker, and a Python for which the oldest supported Ray is built.
+    runs-on: ubuntu-24.04
     timeout-minutes: 360
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with: {fetch-depth: 0} # The upgrade tests build earlier versions.
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v7
         with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
-      - if: matrix.packages
-        run: sudo apt-get update && sudo apt-get install --yes ${{ matrix.packages }}
+      - run: sudo apt-get update && sudo apt-get install --yes iproute2 python3-venv wget ${{ matrix.packages }}
       - run: ${{ matrix.run }}
+  # This job runs the two commands of the README, with the Bash and make that come with macOS.
+  macos:
+    runs-on: macos-26
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with: {fetch-depth: 0}
+      - uses: actions/setup-go@v7
+        with: {go-version: "1.26", check-latest: true, cache-dependency-path: "**/go.sum"}
+      - run: make test
+      - timeout-minutes: 10
+        run: |
+          make playground >playground.log 2>&1 &
+          until address=$(grep -o -m 1 'http://[^ ]*' playground.log); do kill -0 $!; sleep 1; done
+          curl --fail --location --output /dev/null "$address"
   # This job is shown as skipped unless the repository variable GPU_RUNNER names a runner with an NVIDIA GPU.
   gpu:
     if: vars.GPU_RUNNER != ''
     runs-on: ${{ vars.GPU_RUNNER }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v7
+      - uses: actions/setup-go@v7
         with: {go-version: "1.26", check-latest: true}
       - run: make test-nvml
