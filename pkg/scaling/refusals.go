@@ -20,6 +20,8 @@ type Refusal struct {
 	Outlasts bool
 	// WastesGPUs is true if the pods need no GPUs, and get their nodes from the autoscaler or from a cheaper group without GPUs.
 	WastesGPUs bool
+	// VCPUs is how much of the group's quota the pods need. It is 0 unless that quota is all that keeps them from getting such nodes.
+	VCPUs int
 }
 
 // Refusals says, for each node group that the queue may use, why it cannot provide nodes for some equal pods. The groups are in the order
@@ -38,8 +40,11 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 			r.WastesGPUs = IsForAutoscaler(p.Snapshot, p.Nodes, pods[0]) || p.cheaperGroup(pods[0], *o, &placement.Search{}) != ""
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
-		refused := r.Resource != snapshot.NumDimensions || r.Mismatch != "" || r.Outlasts || r.WastesGPUs ||
-			o.Unavailable != Available
+		suits := r.Resource == snapshot.NumDimensions && r.Mismatch == "" && !r.Outlasts && !r.WastesGPUs
+		if suits && o.Backoff.Cause == snapshot.QuotaExceeded && !o.Backoff.OfOtherQuota {
+			r.VCPUs = nodesFor(pods, o) * o.Group.Quota.PerNode
+		}
+		refused := !suits || o.Unavailable != Available
 		if !refused {
 			r.Limit = p.Limits.Refusal(p.queues, o.Group, max(1, leastNodes(gang.Sum(pods), *o)))
 		}

@@ -75,7 +75,8 @@ func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 }
 
 // pausePartialOffers applies the pauses after partial launches, which still allow a purchase as small as what the cloud has delivered.
-// Each pause begins with a round in which the gang may try every zone once, and combine what several groups have.
+// Each pause begins with a round in which the gang may try every zone once, and combine what several groups have. No such round
+// helps against a quota.
 func (p *Purchase) pausePartialOffers() {
 	paused, round := map[int]*PodSetBackoff{}, time.Time{}
 	for k := range p.offers {
@@ -94,7 +95,7 @@ func (p *Purchase) pausePartialOffers() {
 		})
 		var delivered *snapshot.NodeGroup
 		switch {
-		case p.Snapshot.Now.Sub(round) >= snapshot.LaunchRound:
+		case p.Snapshot.Now.Sub(round) >= snapshot.LaunchRound || b.Partial.Cause == snapshot.QuotaExceeded:
 			delivered, o.maxPurchase = o.Group, b.Partial.Launched
 		case turn >= 0:
 			delivered = limitedTo(o.Group, o.Group.LaunchFailures[turn].Launched-o.Group.LaunchFailures[turn].Kept)

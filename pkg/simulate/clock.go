@@ -144,7 +144,7 @@ func (c *Clock) cycle() (*plan.Plan, error) {
 func (c *Clock) nextBoot() (next time.Time) {
 	for _, g := range c.World.Groups {
 		for _, i := range g.Instances {
-			if i.Node == "" && !i.Terminating && g.external == nil {
+			if g.isBooting(i) {
 				next = timeline.Earliest(next, i.Launched.Add(c.BootTime(g, i)))
 			}
 		}
@@ -166,7 +166,7 @@ func (c *Clock) boot() {
 	for _, name := range sorted(w.Groups) {
 		g := w.Groups[name]
 		for _, i := range g.Instances {
-			if i.Node == "" && !i.Terminating && g.external == nil && !w.Now.Before(i.Launched.Add(c.BootTime(g, i))) {
+			if g.isBooting(i) && !w.Now.Before(i.Launched.Add(c.BootTime(g, i))) {
 				w.advertise(g, w.register(g, i, nil))
 				booted = true
 				if c.Booted != nil {

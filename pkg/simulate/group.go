@@ -50,6 +50,10 @@ type Group struct {
 	Stock int
 	// OutOfCapacity reports whether a zone can launch only reserved instances at the given time. It may be nil.
 	OutOfCapacity func(zone string, at time.Time) bool
+	// ExceedsQuota reports whether the account's quota has no room for one more instance. It may be nil.
+	ExceedsQuota func() bool
+	// CutOffZones has the zones whose instances never join the cluster.
+	CutOffZones []string
 	// ListError makes listing the group fail.
 	ListError error
 	// Unlisted is how many of the newest instances the cloud does not list yet.
@@ -121,9 +125,6 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 	if g.LaunchError != nil {
 		g.Available -= got
 	}
-	if token != "" {
-		g.bought += got
-	}
 	var ids []string
 	for range got {
 		i := &Instance{ID: g.NewID(), Launched: now, CapacityRequest: request}
@@ -141,14 +142,26 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 			}
 			break
 		}
+		if i.Reservation == "" && g.ExceedsQuota != nil && g.ExceedsQuota() {
+			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrQuota}
+			break
+		}
 		g.Instances = append(g.Instances, i)
 		ids = append(ids, i.ID)
+	}
+	if token != "" {
+		g.bought += len(ids)
 	}
 	if g.tokens == nil {
 		g.tokens = map[string][]string{}
 	}
 	g.tokens[token] = ids
 	return ids, err
+}
+
+// isBooting reports whether an instance is going to register its node.
+func (g *Group) isBooting(i *Instance) bool {
+	return i.Node == "" && !i.Terminating && g.external == nil && !slices.Contains(g.CutOffZones, cmp.Or(i.Zone, g.Zone))
 }
 
 // NewID returns an ID that no instance has. It skips the IDs of instances from a snapshot, which may be numbered too.

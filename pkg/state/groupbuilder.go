@@ -102,7 +102,7 @@ func (b *groupBuilder) setObserved(g *snapshot.NodeGroup, config *v1alpha1.NodeG
 		g.ProviderLimits = append(g.ProviderLimits, snapshot.ProviderLimit(limit))
 	}
 	g.Disruption = (*snapshot.DisruptionPolicy)(observed.Disruption)
-	g.Weight = observed.Weight
+	g.Weight, g.Quota = observed.Weight, vcpuQuotaOf(observed)
 	b.groups.setGroupPrice(g, config, observed)
 	g.Instances = slices.Grow(g.Instances, len(observed.Instances))
 	for _, i := range b.groups.sortedInstances[g.Name] {

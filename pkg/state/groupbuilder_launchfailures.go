@@ -9,6 +9,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -19,9 +20,10 @@ const launchFailureReset = 2 * time.Hour
 // capacity type, or a quota, or a fault of the account, or a node group. Node groups in the same scope share their failures.
 type launchScope struct{ instanceType, zone, capacityType, quota, group, nodePool, fault string }
 
-// failureScope returns what a launch failure applies to. An exceeded quota applies to every zone. An invalid launch template
-// or a missing permission applies to the whole node group.
-func (c *cloudCache) failureScope(f *v1alpha1.LaunchFailure, group string) launchScope {
+// failureScope returns what a launch failure applies to. An exceeded quota applies to every zone. If it counts vCPUs, it applies
+// only to the refused instance type, because a smaller one may still fit. An invalid launch template or a missing permission applies to the
+// whole node group.
+func (c *cloudCache) failureScope(f *v1alpha1.LaunchFailure, group, message string) launchScope {
 	affectsAllTypes := f.InstanceType == "" && f.Reason == v1alpha1.ReasonProviderRefused && c.nodePoolOf(group) != ""
 	switch {
 	case affectsAllTypes && f.Zone != "" && f.CapacityType == "":
@@ -31,23 +33,37 @@ func (c *cloudCache) failureScope(f *v1alpha1.LaunchFailure, group string) launc
 	case f.InstanceType == "":
 	case f.Reason == v1alpha1.ReasonInsufficientCapacity:
 		return launchScope{instanceType: f.InstanceType, zone: f.Zone, capacityType: f.CapacityType}
-	case f.Reason == v1alpha1.ReasonQuotaExceeded:
+	case f.Reason == v1alpha1.ReasonQuotaExceeded && catalog.NamesOtherQuota(message):
 		return launchScope{quota: cmp.Or(c.observed[group].Quota, f.InstanceType), capacityType: f.CapacityType}
+	case f.Reason == v1alpha1.ReasonQuotaExceeded:
+		return launchScope{fault: snapshot.QuotaExceeded, instanceType: f.InstanceType, capacityType: f.CapacityType}
 	}
 	return launchScope{group: group}
 }
 
 // launchScopes returns the scopes that a node group belongs to in one of its zones. Pass an empty zone for a group that
 // has only one.
-func (c *cloudCache) launchScopes(group, zone string) [5]launchScope {
+func (c *cloudCache) launchScopes(group, zone string) [6]launchScope {
 	g := c.observed[group]
-	return [5]launchScope{
+	return [6]launchScope{
 		{instanceType: g.InstanceType, zone: cmp.Or(zone, c.zoneOf(group)), capacityType: g.CapacityType},
 		{quota: cmp.Or(g.Quota, g.InstanceType), capacityType: g.CapacityType},
+		{fault: snapshot.QuotaExceeded, instanceType: g.InstanceType, capacityType: g.CapacityType},
 		{group: group},
 		{fault: snapshot.SubnetFull, nodePool: c.nodePoolOf(group), zone: cmp.Or(zone, c.zoneOf(group))},
 		{fault: snapshot.NoSpotRole, nodePool: c.nodePoolOf(group), capacityType: g.CapacityType},
 	}
+}
+
+// vcpuQuotaOf returns the quota of a node group. For an instance type outside the catalog, rounding the allocatable CPU up is usually
+// enough, because the kubelet reserves less than one vCPU by default.
+func vcpuQuotaOf(g cloud.NodeGroup) snapshot.VCPUQuota {
+	if g.Quota == "" {
+		return snapshot.VCPUQuota{}
+	}
+	listed, _ := catalog.Lookup(g.InstanceType)
+	vcpus := cmp.Or(listed.VCPUs, (g.Template.MilliCPU+999)/1000)
+	return snapshot.VCPUQuota{Name: catalog.QuotaName(catalog.QuotaOf(g.InstanceType), g.CapacityType == "spot"), PerNode: int(vcpus)}
 }
 
 // nodePoolOf returns "" unless a node group has the provider karpenter.
@@ -101,7 +117,7 @@ func launchOutcomes(st v1alpha1.NodeStatus) []v1alpha1.ZoneStatus {
 // addLaunchFailure adds a failed launch to its series.
 func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1.NodeStatus, launch v1alpha1.ZoneStatus) {
 	group := st.NodeGroup
-	scope := b.groups.failureScope(launch.LaunchFailure, group)
+	scope := b.groups.failureScope(launch.LaunchFailure, group, st.Message)
 	f, at := b.launchFailures[scope], launch.LaunchFailure.At.Time
 	switch {
 	case f.Count == 0 || at.Sub(f.Last) > launchFailureReset:
@@ -118,7 +134,7 @@ func (b *groupBuilder) addLaunchFailure(r *v1alpha1.CapacityRequest, st v1alpha1
 	}
 	// Times are stored in whole seconds. Among the failures of one second, the smallest launch says most about what the cloud lacks.
 	if at.After(f.Last) || at.Equal(f.Last) && requested <= f.Requested {
-		f.InstanceType = launch.LaunchFailure.InstanceType
+		f.InstanceType, f.OfOtherQuota = launch.LaunchFailure.InstanceType, scope.quota != ""
 		f.Cause, f.Last = cmp.Or(scope.fault, launch.LaunchFailure.Reason), at
 		f.Launched, f.Requested = int(launch.Launched), requested
 		f.Kept, f.RememberedUntil = min(f.Launched, kept), time.Time{}

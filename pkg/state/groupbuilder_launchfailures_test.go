@@ -70,6 +70,14 @@ func TestLaunchBackoff(t *testing.T) {
 			},
 			backoffs{"g5-a": time.Minute, "g5-a2": time.Minute, "g5-b": time.Minute},
 		},
+		"quota of another size": {
+			func(c *state.Cache) {
+				r := request("x", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", quota, noon))
+				r.Status.Nodes[0].LaunchFailure.InstanceType = "g5.48xlarge"
+				c.AssumeRequest(r)
+			},
+			backoffs{},
+		},
 		"maximum size of the Auto Scaling group": {
 			func(c *state.Cache) {
 				r := request("x", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", insufficient, noon))

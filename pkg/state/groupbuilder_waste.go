@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -52,7 +53,7 @@ func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
 // failedSeries is a series of failures, with the number of nodes that its last request has asked of the node group.
 type failedSeries struct {
 	snapshot.FailedPodSet
-	nodes int32
+	nodes int
 }
 
 // endsWith reports whether a request shows that what has failed works now. If the pods were not to blame, it may be another workload's.
@@ -60,7 +61,7 @@ func (f failedSeries) endsWith(r *v1alpha1.CapacityRequest) bool {
 	if r.Labels[v1alpha1.PodSetLabel] == f.PodSetHash {
 		return f.Partial != nil || nodesIn(r, f.Group) > 0
 	}
-	return (f.Partial != nil || f.TimedOut) && nodesIn(r, f.Group) >= f.nodes && isTrue(r, v1alpha1.ConditionReady)
+	return (f.Partial != nil || f.TimedOut) && int(nodesIn(r, f.Group)) >= f.nodes && isTrue(r, v1alpha1.ConditionReady)
 }
 
 func nodesIn(r *v1alpha1.CapacityRequest, group string) (count int32) {
@@ -82,9 +83,12 @@ func (b *groupBuilder) addFailedPodSets() {
 		if !isWasted(r) || isCanary(r) || !b.purchases.exists(r) {
 			continue
 		}
-		for _, f := range b.wasteOf(r) {
-			key := f.PodSetHash + "/" + f.Group
-			all[key] = failedSeries{continueSeries(all[key].FailedPodSet, f, r), nodesIn(r, f.Group)}
+		for _, f := range b.acrossQuota(r, b.wasteOf(r)) {
+			key, nodes := f.PodSetHash+"/"+f.Group, int(nodesIn(r, f.Group))
+			if f.Partial != nil && f.Partial.Cause == snapshot.QuotaExceeded {
+				nodes = max(nodes, f.Partial.Launched+1)
+			}
+			all[key] = failedSeries{continueSeries(all[key].FailedPodSet, f, r), nodes}
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(all)) {
@@ -138,12 +142,46 @@ func (b *groupBuilder) wasteOf(r *v1alpha1.CapacityRequest) (all []snapshot.Fail
 	return all
 }
 
+// acrossQuota extends the failures of a request that the vCPU quota has cut short to all node groups of that quota. The launch has shown how
+// many vCPUs are left, so repeating it with another size or zone would only cost money again.
+func (b *groupBuilder) acrossQuota(r *v1alpha1.CapacityRequest, failures []snapshot.FailedPodSet) []snapshot.FailedPodSet {
+	if len(failures) == 0 || failures[0].Partial == nil {
+		return failures
+	}
+	first, short := failures[0], r.Status.Nodes[slices.IndexFunc(r.Status.Nodes, hasShortage)]
+	refused := b.snapshot.NodeGroup(short.NodeGroup)
+	if first.Partial.Cause != snapshot.QuotaExceeded || first.Partial.OfOtherQuota || refused == nil || refused.Quota.PerNode == 0 {
+		return failures
+	}
+	sharesQuota := func(group string) bool {
+		g := b.snapshot.NodeGroup(group)
+		return g != nil && g.Quota.Name == refused.Quota.Name && g.Quota.PerNode > 0
+	}
+	left := 0
+	for _, st := range r.Status.Nodes {
+		if sharesQuota(st.NodeGroup) {
+			left += len(st.Instances) * b.snapshot.NodeGroup(st.NodeGroup).Quota.PerNode
+		}
+	}
+	failures = slices.DeleteFunc(failures, func(f snapshot.FailedPodSet) bool { return sharesQuota(f.Group) })
+	for _, g := range b.snapshot.NodeGroups {
+		if sharesQuota(g.Name) && g.Quota.PerNode <= left { // A larger instance is refused at no cost.
+			f, partial := first, *first.Partial
+			partial.InstanceType, partial.Launched = g.InstanceType, left/g.Quota.PerNode
+			f.Group, f.Partial = g.Name, &partial
+			failures = append(failures, f)
+		}
+	}
+	return failures
+}
+
 func partialLaunch(r *v1alpha1.CapacityRequest, group string) *snapshot.LaunchFailure {
 	short := r.Status.Nodes[slices.IndexFunc(r.Status.Nodes, hasShortage)]
 	f := short.LaunchFailure
 	return &snapshot.LaunchFailure{
 		Cause: f.Reason, InstanceType: f.InstanceType, First: f.At.Time, Last: f.At.Time, Count: 1,
-		Requested: int(r.Spec.TotalNodes()), Launched: len(statusInstances(r, group)),
+		OfOtherQuota: catalog.NamesOtherQuota(short.Message),
+		Requested:    int(r.Spec.TotalNodes()), Launched: len(statusInstances(r, group)),
 		Said: snapshot.Quotation{Namespace: r.Namespace, Text: short.Message},
 	}
 }

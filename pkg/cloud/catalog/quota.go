@@ -1,6 +1,9 @@
 package catalog
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // vcpuQuotas maps the letters at the start of an instance type to the name of its vCPU quota. It lists only the quotas that
 // several families share. The source is "Amazon EC2 instance type quotas" in the Amazon EC2 User Guide.
@@ -28,4 +31,22 @@ func QuotaOf(instanceType string) string {
 		return quota
 	}
 	return strings.ToUpper(family)
+}
+
+// QuotaName returns the name under which Service Quotas lists a result of QuotaOf.
+func QuotaName(quota string, isSpot bool) string {
+	if quota == "Standard" {
+		quota += " (A, C, D, H, I, M, R, T, Z)"
+	}
+	if isSpot {
+		return "All " + quota + " Spot Instance Requests"
+	}
+	return "Running On-Demand " + quota + " instances"
+}
+
+// NamesOtherQuota reports whether an error of EC2 or Karpenter is about a quota that does not count vCPUs, and that a smaller instance would
+// therefore exceed as well.
+func NamesOtherQuota(message string) bool {
+	codes := []string{"VolumeLimitExceeded", "MaxFleetCountExceeded", "FleetQuotaExceeded"}
+	return slices.ContainsFunc(codes, func(code string) bool { return strings.Contains(message, code) })
 }

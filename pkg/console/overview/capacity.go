@@ -1,7 +1,9 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
@@ -35,7 +37,9 @@ func (f *finder) waitForCloud(w waiter) {
 	case snapshot.SubnetFull:
 		id = "refused/" + b.Cause + "/" + g.Zone
 	case snapshot.QuotaExceeded:
-		id, problem = "refused/"+b.Cause+"/"+familyOf(g)+"/"+g.CapacityType, f.noQuota
+		if !b.OfOtherQuota {
+			id, problem = "refused/"+b.Cause+"/"+g.InstanceType+"/"+g.CapacityType, f.noQuota
+		}
 	}
 	f.wait(id, w, func(all []waiter) finding {
 		p := problem(g, all)
@@ -131,8 +135,14 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 		Help:    message.Plain("Request a higher quota"),
 		Command: f.explainCommand(all[0].Gang),
 	}
+	if f.hasSmallerOnSale(g) {
+		p.Cause = message.Format("The account's quota for %s %s instances has no room for a %s", kind, family, g.InstanceType)
+	}
+	if g.Quota.Name != "" {
+		p.Effect = message.Format(`Each %s needs %d vCPUs of the EC2 quota "%s"`, g.InstanceType, g.Quota.PerNode, g.Quota.Name)
+	}
 	code := ec2Quotas[kind+"/"+familyOf(g)]
-	if code == "" || g.Provider != "aws" || g.Template == nil {
+	if code == "" || (g.Provider != "aws" && g.Quota.Name == "") || g.Template == nil {
 		return p
 	}
 	p.remedy = func() (message.Text, suggestion) {
@@ -150,6 +160,14 @@ func (f *finder) noQuota(g *snapshot.NodeGroup, all []waiter) finding {
 	return p
 }
 
+// hasSmallerOnSale reports whether the quota that has refused a node group may still allow smaller instances.
+func (f *finder) hasSmallerOnSale(refused *snapshot.NodeGroup) bool {
+	return slices.ContainsFunc(f.Snapshot.NodeGroups, func(g *snapshot.NodeGroup) bool {
+		isSmaller := g.Quota.Name == refused.Quota.Name && g.Quota.PerNode < refused.Quota.PerNode
+		return isSmaller && scaling.BackoffOf(g, f.Snapshot.Now).Cause != snapshot.QuotaExceeded
+	})
+}
+
 // familyOf returns the first letter of an instance type, because families with the same letter share a quota.
 func familyOf(g *snapshot.NodeGroup) string {
 	if g.InstanceType == "" {
@@ -159,7 +177,9 @@ func familyOf(g *snapshot.NodeGroup) string {
 }
 
 // cpusOf returns the vCPUs of a node. Rounding the allocatable CPU up is enough, because the kubelet reserves less than one vCPU.
-func cpusOf(g *snapshot.NodeGroup) int { return int((g.Template.Allocatable.MilliCPU + 999) / 1000) }
+func cpusOf(g *snapshot.NodeGroup) int {
+	return cmp.Or(g.Quota.PerNode, int((g.Template.Allocatable.MilliCPU+999)/1000))
+}
 
 func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 	b := scaling.BackoffOf(g, f.Snapshot.Now)
@@ -175,7 +195,7 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 		p.Class, p.Help, p.Command = ResolvesItself, message.Text{}, nil
 	case snapshot.SubnetFull:
 		p.Help = message.Format("Free IP addresses, or add a subnet in %s", g.Zone)
-	case snapshot.NoSpotRole:
+	case snapshot.NoSpotRole, snapshot.QuotaExceeded:
 		p.Help = statusText(all[0].status, all[0].status.Advice)
 	case snapshot.NodeGroupFull:
 		p.Help = message.Plain("Read in the CapacityRequest which limit of the cloud was reached, and raise that limit")

@@ -21,14 +21,22 @@ type GroupZone struct {
 	NotSold bool
 }
 
+// VCPUQuota is the quota of the cloud account that the instances of a node group count towards.
+type VCPUQuota struct {
+	Name    string
+	PerNode int // PerNode is the number of vCPUs that one instance has.
+}
+
 // LaunchFailure is a series of launches that the cloud refused.
 type LaunchFailure struct {
 	Cause               string // Cause is one of the constants below, or another failure reason of a CapacityRequest.
-	InstanceType        string // InstanceType is the type that was refused most recently. A quota can cover several types.
+	InstanceType        string // InstanceType is the type that was refused most recently.
 	First, Last         time.Time
 	Count               int
 	Requested, Launched int // Requested and Launched count the instances of the most recent launch.
 
+	// OfOtherQuota is true if the Cause is QuotaExceeded, but not because of the VCPUQuota.
+	OfOtherQuota bool
 	// Kept is how many of the Launched instances have not been returned.
 	Kept int
 	// RememberedUntil is when the provider stops repeating the refusal. It is zero without ProviderTraits.RefusalMemory.

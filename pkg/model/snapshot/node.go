@@ -231,6 +231,8 @@ type NodeGroup struct {
 
 	PlacementGroup string // PlacementGroup names the cloud's placement group, which keeps instances close together. It may be empty.
 
+	Quota VCPUQuota // Quota is zero if it is unknown.
+
 	ProviderTraits
 
 	// Min and Max limit the number of instances. Each is the stricter of the configured value and the cloud's value.
@@ -265,7 +267,7 @@ type NodeGroup struct {
 	// ObservationError says why the cloud could not be read. While it is set, nothing is launched or terminated.
 	ObservationError string
 	// LaunchFailures holds the failures since the last successful launch that affect this group: its own failures, and the failures of its
-	// instance type in its zone and of its quota.
+	// instance type.
 	LaunchFailures []LaunchFailure
 	// InterruptedAt is when the cloud last took back a Spot instance of this kind. It is zero unless that was recent.
 	InterruptedAt time.Time

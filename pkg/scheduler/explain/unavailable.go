@@ -207,9 +207,19 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 		text = followedBy(text, message.Format("%s %s cannot help: %s", noun, names, r.text))
 	}
 	if len(reasons) > maxRefusals {
-		return text.Then("The other node groups cannot help either")
+		text = text.Then("The other node groups cannot help either")
 	}
-	return text
+	return message.Sentences(text, vcpusText(refusals))
+}
+
+// vcpusText says how much of the account's quota the pods need at least. It is empty unless that quota has refused their nodes.
+func vcpusText(refusals []scaling.Refusal) message.Text {
+	refusals = slices.DeleteFunc(slices.Clone(refusals), func(r scaling.Refusal) bool { return r.VCPUs == 0 })
+	if len(refusals) == 0 {
+		return message.Text{}
+	}
+	least := slices.MinFunc(refusals, func(a, b scaling.Refusal) int { return cmp.Compare(a.VCPUs, b.VCPUs) })
+	return message.Format(`The new nodes need %d vCPUs of the EC2 quota "%s"`, least.VCPUs, least.Offer.Group.Quota.Name)
 }
 
 func refusalText(r *scaling.Refusal) message.Text {

@@ -1,0 +1,106 @@
+package scenarios
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/rogpeppe/go-internal/txtar"
+)
+
+// A failureStory is played with each provider. In its events, a line with a size such as "@48xlarge" is repeated for each node group of
+// that size.
+type failureStory struct{ name, events string }
+
+// failureWorkloads has the cluster, apart from its node groups, and the files that the stories create.
+const failureWorkloads = `
+nodes: [{name: cpu-1, type: m5.4xlarge}]
+queues: [{name: a, quota: 8, gpus: 8}, {name: b, quota: 16, gpus: 16}]
+-- big --
+pods: [{name: big, queue: a, cpu: 64, gpus: 8}]
+-- train --
+rayClusters: [{name: train, queue: a, workers: [{name: gpu, replicas: 8, min: 8, max: 8, cpu: 3, gpus: 1}]}]
+-- first --
+pods: [{name: first, queue: a, cpu: 2, gpus: 1}]
+-- second --
+pods: [{name: second, queue: a, cpu: 2, gpus: 1}]
+-- api --
+pods: [{name: api-1, queue: b, priority: inference, cpu: 2, gpus: 1}, {name: api-2, queue: b, priority: inference, cpu: 2, gpus: 1}]
+-- other --
+pods: [{name: other, queue: b, cpu: 2, gpus: 1}]
+`
+
+func playFailureStories(t *testing.T, stories []failureStory) {
+	t.Helper()
+	for _, story := range stories {
+		for _, provider := range []string{"karpenter", "aws"} {
+			t.Run(story.name+"/"+provider, func(t *testing.T) {
+				archive := txtar.Parse([]byte(story.scenario(provider)))
+				s, err := newScenario(archive)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if output, err := s.runAll(eventsOf(archive)); err != nil {
+					t.Errorf("%v\n%s", err, output)
+				}
+			})
+		}
+	}
+}
+
+// scenario offers four sizes in three zones.
+func (story failureStory) scenario(provider string) string {
+	var config, groups, events strings.Builder
+	bySize := map[string][]string{}
+	add := func(name, size, source, zones string) {
+		bySize[size] = append(bySize[size], name)
+		fmt.Fprintf(&config, "- {name: %s, provider: %s, %s, maxNodes: 40}\n", name, provider, source)
+		fmt.Fprintf(&groups, "  %s: {type: g5.%s, %s, taints: ['nvidia.com/gpu:NoSchedule']}\n", name, size, zones)
+	}
+	for _, size := range []string{"xlarge", "2xlarge", "12xlarge", "48xlarge"} {
+		if provider == "karpenter" {
+			add("g5-"+size, size, "karpenter: {nodePool: gpu}, instanceType: g5."+size, "zones: [us-east-1a, us-east-1b, us-east-1c]")
+			continue
+		}
+		for _, zone := range []string{"a", "b", "c"} {
+			name := "g5-" + size + "-" + zone
+			add(name, size, "aws: {autoScalingGroup: "+name+"}", "zone: us-east-1"+zone)
+		}
+	}
+	for line := range strings.Lines(story.events + "\n") {
+		before, rest, hasSize := strings.Cut(line, "@")
+		size, after, _ := strings.Cut(strings.TrimSpace(rest), " ")
+		for _, name := range bySize[size] {
+			fmt.Fprintln(&events, before+name, after)
+		}
+		if !hasSize {
+			events.WriteString(line)
+		}
+	}
+	return `-- config.yaml --
+apiVersion: config.capmgr.io/v1alpha1
+kind: CapacityManagerConfiguration
+defaults: {scaling: {maxHourlyCost: 30}}
+limits: {maxSparePercent: 0}
+nodeGroups:
+` + config.String() + "-- cluster.yaml --\ncloud:\n" + groups.String() + failureWorkloads + "-- events --\njudge-guarantees\n" + events.String()
+}
+
+func TestAccountQuota(t *testing.T) {
+	playFailureStories(t, []failureStory{
+		{"smaller purchases go ahead", `vcpu-quota 64
+create big
+pass 2h10m
+expect-text pod/big need 192 vCPUs of the EC2 quota "Running On-Demand G and VT instances"
+expect-headline has no room for a g5.48xlarge
+create api
+pass 5m
+expect-bound api 2`},
+		{"partial launches become rare", `vcpu-quota 20
+create train
+pass 6h
+expect-purchases @xlarge 40
+expect-purchases @2xlarge 8
+expect-text raycluster/train need 32 vCPUs`},
+	})
+}
