@@ -94,12 +94,15 @@ func (f *finder) findNodeProblems() {
 		for _, w := range waiting {
 			delete(f.expected, w.Gang)
 		}
-		f.causes["unusable/"+reason] = &cause{
+		f.causes[unusableID+reason] = &cause{
 			waiters: waiting,
 			problem: func([]waiter) finding { return f.unusableNodes(reason, set, len(waiting)) },
 		}
 	}
 }
+
+// unusableID and the reason make up the ID of a problem with unusable nodes.
+const unusableID = "unusable/"
 
 // neverJoined is the reason why an instance without a node is unusable.
 const neverJoined = "it has not joined the cluster"
@@ -125,10 +128,17 @@ func (f *finder) unusableSince(n *snapshot.Node, g *snapshot.NodeGroup, i snapsh
 		return since, until
 	case !n.NotReadySince.IsZero() && now.Sub(n.NotReadySince) > grace:
 		return n.NotReadySince, until
+	case g != nil && isLate(g, i, now) && hasWorked(n): // Nothing on the node says when it stopped working.
+		return f.History.firstSeen(unusableID+n.UnusableReason, now), i.Launched.Add(g.ProvisionTimeout)
 	case g != nil && isLate(g, i, now):
 		return i.Launched, i.Launched.Add(g.ProvisionTimeout)
 	}
 	return since, until
+}
+
+// hasWorked reports whether a node has been usable before.
+func hasWorked(n *snapshot.Node) bool {
+	return !n.UsableSince.IsZero() || !n.IdleSince.IsZero() || n.RunsWork()
 }
 
 // isLate reports whether an instance has been booting 50% longer than usual.
