@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // This file finds the nodes that are due to be replaced, and says what keeps them.
@@ -92,12 +93,35 @@ func (f *finder) describeOldNode(n *snapshot.Node) *oldNode {
 		g := f.Snapshot.Gang(p.Gang)
 		return !p.BelongsToNode && !p.Terminating && (g == nil || g.NeverEnds())
 	}
-	staysForGood := (!isKnown || !old.Obstacle.PassesByItself()) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds))
+	passes := old.Obstacle.PassesByItself() || old.Obstacle == plan.NotSettled && f.hasChangingWorkload(n)
+	staysForGood := (!isKnown || !passes) && (!n.RunsWork() || slices.ContainsFunc(n.Pods, neverEnds))
 	if staysForGood || old.Obstacle == plan.ExceedsNodeBudget {
 		p.Class, p.Help = Wastes, message.Plain(cmp.Or(remedies[old.Obstacle], "Roll out or restart the workloads that do not end by themselves"))
 	}
 	p.ID = id + n.Name
 	return &oldNode{p, n, state}
+}
+
+// hasChangingWorkload reports whether a workload on a node has pods that have come or gone so recently that they may still be loading
+// or terminating.
+func (f *finder) hasChangingWorkload(n *snapshot.Node) bool {
+	ownerOf := func(g *snapshot.Gang) snapshot.ObjectRef { return cmp.Or(g.RootOwner, g.Workload()) }
+	if f.changing == nil {
+		f.changing = map[snapshot.ObjectRef]bool{}
+		for _, g := range f.Snapshot.Gangs {
+			changed := g.BelowMinimumSince
+			for _, p := range g.Members {
+				changed = times.Latest(changed, times.Latest(cmp.Or(p.Started, p.Created), p.TerminatesBy))
+			}
+			if f.Snapshot.Now.Sub(changed) < f.Snapshot.Patience {
+				f.changing[ownerOf(g)] = true
+			}
+		}
+	}
+	return slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool {
+		g := f.Snapshot.Gang(p.Gang)
+		return g != nil && f.changing[ownerOf(g)]
+	})
 }
 
 // remedies has the advice for the obstacles against which a restart does not help, or is not needed.

@@ -134,6 +134,8 @@ type finder struct {
 	causes map[string]*cause
 	// expected has the gangs that wait for an ordinary reason, such as a booting node.
 	expected map[*snapshot.Gang]bool
+	// changing has the workloads whose pods have recently come or gone. It is nil until it is needed.
+	changing map[snapshot.ObjectRef]bool
 }
 
 func findProblems(in Input) *finder {
