@@ -54,19 +54,19 @@ func (c *Cache) refusedReplicaSets(now time.Time) []*snapshot.Gang {
 		}
 		queue := c.queueLabelOf(set, &set.Spec.Template)
 		if c.willSchedule(&set.Spec.Template.Spec, queue) || deniedByCapmgr(failure.Message) {
-			warning := containers.Clean(failure.Reason + ": " + failure.Message)
+			warning := containers.Warning{Reason: failure.Reason, Message: containers.Clean(failure.Message), At: now}
 			gangs[top.ref.GangID()] = c.podlessGang(top, queue, failure.LastTransitionTime.Time, warning)
 		}
 	}
 	return slices.Collect(maps.Values(gangs))
 }
 
-func (c *Cache) podlessGang(o *owner, queueLabel string, since time.Time, warning string) *snapshot.Gang {
+func (c *Cache) podlessGang(o *owner, queueLabel string, since time.Time, warning containers.Warning) *snapshot.Gang {
 	ref := o.ref
 	return &snapshot.Gang{
 		ID: ref.GangID(), APIVersion: ref.APIVersion, Kind: ref.Kind, Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID,
 		Queue: c.queueCache.queueFor(ref.Namespace, queueLabel), Created: o.created.Time, PendingSince: since,
-		GangHealth: snapshot.GangHealth{LastWarning: warning},
+		GangHealth: snapshot.GangHealth{LastWarning: warning.String(), CreationFailedAt: warning.CreationFailedAt()},
 	}
 }
 

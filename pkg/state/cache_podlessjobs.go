@@ -11,15 +11,36 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// firstPodGrace is how long a controller may take to create the first of the pods that a workload lacks.
+// firstPodGrace is how long a workload may have no pods before it is listed as waiting, and before its events are read.
 const firstPodGrace = 30 * time.Second
 
-// jobsWithoutPods returns the Jobs for capmgr whose first pod is overdue.
+// podlessJob is a Job whose controller should create pods. Its status does not say since when: if a podFailurePolicy ignores evictions, a
+// Job that was preempted a moment ago looks like one that has never had a pod.
+type podlessJob struct {
+	// since is when its pods were first missed.
+	since time.Time
+	// mayBeOlder is true if the Job already had no pods when the cache first saw it.
+	mayBeOlder bool
+}
+
+// observeJobPods must be called before the Job is stored.
+func (c *ownerCache) observeJobPods(j *batchv1.Job) {
+	switch {
+	case !awaitsPods(j):
+		delete(c.podlessJobs, j.UID)
+	case c.podlessJobs[j.UID] == nil:
+		c.podlessJobs[j.UID] = &podlessJob{mayBeOlder: c.jobs[j.UID] == nil}
+	}
+}
+
+// jobsWithoutPods returns the Jobs for capmgr that should have pods by now, and have none.
 func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 	convert := c.newPodConverter(cmp.Or(c.lastSnapshot.current, &snapshot.Snapshot{}))
-	for _, j := range c.ownerCache.jobs {
-		since := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
-		if !awaitsFirstPod(j) || now.Sub(since) < firstPodGrace {
+	for uid, podless := range c.ownerCache.podlessJobs {
+		j, warning := c.ownerCache.jobs[uid], c.podCache.ownerWarnings[uid]
+		podless.since = cmp.Or(podless.since, now)
+		started := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
+		if now.Sub(started) < firstPodGrace {
 			continue
 		}
 		queue := c.queueLabelOf(j, &j.Spec.Template)
@@ -27,9 +48,12 @@ func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 			continue
 		}
 		g, pods := gangOfJob(j), int(podsAtOnce(j))
-		g.PendingSince, g.Queue = since, c.queueCache.queueFor(j.Namespace, queue)
+		g.PendingSince, g.Queue = podless.since, c.queueCache.queueFor(j.Namespace, queue)
 		g.Groups = []snapshot.Subgroup{{Name: "job", Min: pods, Desired: pods, Request: convert.podRequests(podOfJob(j))}}
-		g.LastWarning = c.podCache.ownerWarnings[j.UID].String()
+		g.LastWarning, g.CreationFailedAt = warning.String(), warning.CreationFailedAt()
+		if podless.mayBeOlder && g.CreationFailedAt.After(started) { // A restart of the manager must not silence the alert.
+			g.PendingSince = started
+		}
 		gangs = append(gangs, g)
 	}
 	return gangs
@@ -43,9 +67,9 @@ func podOfJob(j *batchv1.Job) *corev1.Pod {
 	return p
 }
 
-// awaitsFirstPod reports whether the Job controller should create pods for a Job, and has not created any. The submitter of a RayJob does
+// awaitsPods reports whether the Job controller should create pods for a Job whose status counts none. The submitter of a RayJob does
 // not count, because it is part of that RayJob's gang.
-func awaitsFirstPod(j *batchv1.Job) bool {
+func awaitsPods(j *batchv1.Job) bool {
 	s := &j.Status
 	return s.Active+s.Succeeded+s.Failed+ptr.Deref(s.Terminating, 0) == 0 && podsAtOnce(j) > 0 &&
 		!ptr.Deref(j.Spec.Suspend, false) && j.DeletionTimestamp == nil && endOfJob(j) == nil &&

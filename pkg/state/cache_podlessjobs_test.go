@@ -1,13 +1,18 @@
 package state_test
 
 import (
+	"strings"
 	"testing"
+	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/health"
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 func TestJobsWithoutPods(t *testing.T) {
@@ -36,6 +41,46 @@ func TestJobsWithoutPods(t *testing.T) {
 		gangs := c.PodlessWorkloads(noon)
 		if (len(gangs) > 0) != test.listed || test.listed && (gangs[0].Queue != "nlp" || gangs[0].Groups[0].Min != 2) {
 			t.Errorf("%s: got %+v", name, gangs)
+		}
+	}
+}
+
+// The Job has run for an hour. Its podFailurePolicy ignores evictions, so its status counts no failed pods.
+func TestPatienceWithAPreemptedJob(t *testing.T) {
+	for name, test := range map[string]struct {
+		isNewManager     bool
+		reason           string
+		warnedAgo, pause time.Duration
+		isProblem, alert bool
+	}{
+		"its controller pauses":          {pause: 10 * time.Minute},
+		"the manager has restarted":      {isNewManager: true, pause: 10 * time.Minute},
+		"an error before it started":     {reason: "FailedCreate", warnedAgo: 55 * time.Minute, pause: 10 * time.Minute},
+		"a warning about something else": {reason: "PodsEvicted", pause: 10 * time.Minute},
+		"its pods never return":          {pause: 30 * time.Minute, isProblem: true, alert: true},
+		"its pods are refused":           {reason: "FailedCreate", pause: time.Minute, isProblem: true},
+		"refused for long":               {reason: "FailedCreate", pause: 30 * time.Minute, isProblem: true, alert: true},
+		"refused before a restart":       {isNewManager: true, reason: "FailedCreate", isProblem: true, alert: true},
+	} {
+		c := newTestCluster(t)
+		j := &batchv1.Job{ObjectMeta: meta("train", nil, ""), Spec: batchv1.JobSpec{Template: template("1")}}
+		if running := j.DeepCopy(); !test.isNewManager {
+			running.Status.Active = 1
+			c.Jobs().OnAdd(running, false)
+		}
+		c.Jobs().OnAdd(j, false)
+		c.PodlessWorkloads(noon)
+		if test.reason != "" {
+			c.ObserveEvents([]corev1.Event{{
+				ObjectMeta: metav1.ObjectMeta{Namespace: j.Namespace}, InvolvedObject: corev1.ObjectReference{UID: j.UID},
+				Type: corev1.EventTypeWarning, Reason: test.reason, LastTimestamp: metav1.NewTime(ago(test.warnedAgo)),
+			}})
+		}
+		now := noon.Add(test.pause)
+		s, p := health.WithPodless(&snapshot.Snapshot{Now: now, Patience: 30 * time.Minute}, &plan.Plan{}, c.PodlessWorkloads(now))
+		v, blamesAccount := health.Of(s, s.Gangs[0], p.Statuses[0]), strings.Contains(p.Statuses[0].Advice.String(), "ServiceAccount")
+		if (v.Symptom != health.Fine) != test.isProblem || v.Alerts != test.alert || blamesAccount != test.isProblem {
+			t.Errorf("%s: got %+v, with the advice %q", name, v, p.Statuses[0].Advice)
 		}
 	}
 }

@@ -40,8 +40,8 @@ func (c *Cache) shortStatefulSets(now time.Time) (gangs []*snapshot.Gang) {
 		if set.since = cmp.Or(set.since, now); now.Sub(set.since) < firstPodGrace {
 			continue
 		}
-		queue, warning := c.queueLabelOf(set, &set.Spec.Template), c.podCache.ownerWarnings[uid].String()
-		if c.willSchedule(&set.Spec.Template.Spec, queue) || deniedByCapmgr(warning) {
+		queue, warning := c.queueLabelOf(set, &set.Spec.Template), c.podCache.ownerWarnings[uid]
+		if c.willSchedule(&set.Spec.Template.Spec, queue) || deniedByCapmgr(warning.Message) {
 			gangs = append(gangs, c.podlessGang(c.ownerCache.byUID[uid], queue, set.since, warning))
 		}
 	}

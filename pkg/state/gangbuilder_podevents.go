@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 	"github.com/capmgr/capmgr/pkg/workload/containers"
 )
 
@@ -121,7 +122,9 @@ func (b *gangBuilder) setLastWarning(g *snapshot.Gang) {
 	}
 	var newest containers.Warning
 	for _, uid := range []string{g.UID, g.Controller, g.Ray.Cluster.UID, g.RootOwner.UID} {
-		newest.Update(b.pods.ownerWarnings[types.UID(uid)])
+		w := b.pods.ownerWarnings[types.UID(uid)]
+		newest.Update(w)
+		g.CreationFailedAt = times.Latest(g.CreationFailedAt, w.CreationFailedAt())
 	}
 	for _, p := range g.Members {
 		if !p.Ready {

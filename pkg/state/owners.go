@@ -32,6 +32,7 @@ type ownerCache struct {
 
 	refusedSets map[types.UID]*appsv1.ReplicaSet // These cannot create their pods.
 	shortSets   map[types.UID]*shortSet
+	podlessJobs map[types.UID]*podlessJob
 
 	readsLabeledQueues bool // See Cache.ReadLabeledQueues.
 }
@@ -47,6 +48,7 @@ func newOwnerCache(t *tracker, s *settings, pods *podCache) *ownerCache {
 
 		refusedSets: map[types.UID]*appsv1.ReplicaSet{},
 		shortSets:   map[types.UID]*shortSet{},
+		podlessJobs: map[types.UID]*podlessJob{},
 	}
 }
 

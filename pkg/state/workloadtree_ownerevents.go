@@ -162,6 +162,7 @@ func (t *workloadTree) setJob(j *batchv1.Job) {
 	o := newOwner(jobKind.WithVersion("v1"), j)
 	o.end, o.survivesEvictions = endOfJob(j), survivesEvictions(j)
 	t.setOwner(o)
+	t.owners.observeJobPods(j)
 	t.owners.jobs[j.UID] = j
 	t.markWorkload(j.UID)
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
@@ -172,6 +173,7 @@ func (t *workloadTree) setJob(j *batchv1.Job) {
 func (t *workloadTree) removeJob(j *batchv1.Job) {
 	t.removeOwner(j.UID)
 	delete(t.owners.jobs, j.UID)
+	delete(t.owners.podlessJobs, j.UID)
 	t.markWorkload(j.UID)
 	if rayJob := controllerOf(j, "RayJob"); rayJob != "" {
 		t.ray.submittersByJob.remove(rayJob, j.UID)

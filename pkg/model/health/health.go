@@ -5,6 +5,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -89,9 +90,6 @@ func ofRunning(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verd
 }
 
 func ofWaiting(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verdict {
-	if isTerminatingInTime(g) && status.Reason == plan.GangIncomplete { // The replacements cannot be created yet.
-		return Verdict{}
-	}
 	since, wasInTransit := s.InTransit[g.ID]
 	isOverdue := wasInTransit && IsInTransit(g, status, s.Now) && s.Now.Sub(since) >= s.Patience+g.CheckpointTime
 	o := &status.Obstacle
@@ -99,8 +97,9 @@ func ofWaiting(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verd
 	awaitsQuota := o.Limit.IsQuota && o.Limit.Resource.Of(gang.New(g).Minimum) <= o.Limit.Allowed
 	// A queue that buys nothing exceeds its scaling limits with any gang, but gets existing nodes when they become free.
 	exceedsAlone := o.ExceedsAlone && (status.Reason == plan.ScalingLimitReached || status.Reason == plan.BudgetExceeded)
+	mayPass := status.Provisional || status.Reason == plan.GangIncomplete && mayStillGetPods(g, cmp.Or(since, s.Now))
 	switch needsAction := (o.NeedsAction && !awaitsQuota) || exceedsAlone || o.WaitsForItself; {
-	case needsAction && status.Reason != plan.Suspended && (isOverdue || !status.Provisional):
+	case needsAction && status.Reason != plan.Suspended && (isOverdue || !mayPass):
 		// A manifest with which the workload has been running is not the cause.
 		hasLostPods := g.WasComplete && !g.BelowMinimumSince.IsZero() && MayLast(status.Reason)
 		return Verdict{Symptom: Blocked, Reason: string(status.Reason), Alerts: isOverdue || hasLostPods}
@@ -108,6 +107,22 @@ func ofWaiting(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verd
 		return Verdict{Symptom: Stalled, Reason: string(status.Reason), Since: since, Alerts: true}
 	}
 	return Verdict{}
+}
+
+// mayStillGetPods reports whether nothing is known to keep a controller from creating the pods that a gang has lacked since some time. It may
+// be waiting for old pods to drain or terminate, or pausing after an eviction.
+func mayStillGetPods(g *snapshot.Gang, since time.Time) bool {
+	if isTerminatingInTime(g) {
+		return true
+	}
+	lacksPods := len(g.Members) == 0 || len(gang.New(g).NotCreated) > 0
+	return lacksPods && !failsToCreatePods(g, since) && g.StuckPod() == nil && len(g.SchedulingGates) == 0
+}
+
+// failsToCreatePods reports whether the controller of a gang has recorded an error while pods were missing. It may do so shortly before
+// capmgr misses them.
+func failsToCreatePods(g *snapshot.Gang, since time.Time) bool {
+	return !g.GetsNewPods() || g.CreationFailedAt.After(since.Add(-time.Minute))
 }
 
 func isTerminatingInTime(g *snapshot.Gang) bool {

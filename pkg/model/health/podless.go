@@ -24,7 +24,7 @@ func WithPodless(s *snapshot.Snapshot, p *plan.Plan, podless []*snapshot.Gang) (
 	}
 	for _, g := range podless {
 		if s.Gang(g.ID) == nil { // The status of a Job counts its pods with a delay.
-			statuses[g], inTransit[g.ID] = statusOfPodless(g), g.WaitingSince()
+			statuses[g], inTransit[g.ID] = statusOfPodless(s, g), g.WaitingSince()
 		}
 	}
 	s, p = new(*s), new(*p)
@@ -36,9 +36,15 @@ func WithPodless(s *snapshot.Snapshot, p *plan.Plan, podless []*snapshot.Gang) (
 	return s, p
 }
 
-func statusOfPodless(g *snapshot.Gang) *plan.Status {
+func statusOfPodless(s *snapshot.Snapshot, g *snapshot.Gang) *plan.Status {
 	status := plan.StatusOf(g)
 	status.Reason, status.Obstacle.NeedsAction = plan.GangIncomplete, true
+	if since := g.WaitingSince(); s.Now.Sub(since) < s.Patience && !failsToCreatePods(g, since) {
+		status.Message = message.Plain("its pods have not been created yet")
+		status.NextAction = message.Plain("Its controller creates them, which can take ten minutes after an eviction")
+		status.Advice = message.Format("If this lasts, check the events of the %s", g.Kind)
+		return &status
+	}
 	status.Message = message.Plain("its pods are not being created")
 	status.Advice = message.Format("Check the events of the %s for a missing ServiceAccount, a ResourceQuota or a refusal by a webhook", g.Kind)
 	if g.LosesScheduler {

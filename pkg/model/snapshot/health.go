@@ -31,6 +31,8 @@ type GangHealth struct {
 	Delay *Delay
 	// LastWarning is the newest warning of its operator, or about a pod that is not ready. It is empty if there is none.
 	LastWarning string
+	// CreationFailedAt is when its controller last recorded that it cannot create pods. It is zero if no such error is known.
+	CreationFailedAt time.Time
 	// LosesScheduler is true if its next pods would not be capmgr's, because ray.namespaces lacks its namespace.
 	LosesScheduler bool
 }

@@ -55,6 +55,16 @@ func (w Warning) String() string {
 	return w.Reason + ": " + strings.TrimSuffix(w.Message, ".")
 }
 
+// CreationFailedAt returns the time of a warning by which a controller says that it cannot create pods, and zero for any other warning.
+// Each controller has its own reasons, such as FailedCreate, FailedToCreateWorkerPod, JobCreationFailed or InvalidRayClusterSpec.
+func (w Warning) CreationFailedAt() time.Time {
+	has := func(word string) bool { return strings.Contains(w.Reason, word) }
+	if has("Fail") && (has("Creat") || has("Validation")) || has("Invalid") {
+		return w.At
+	}
+	return time.Time{}
+}
+
 // Update replaces a warning if the other one is newer.
 func (w *Warning) Update(other Warning) {
 	if other.At.After(w.At) {
