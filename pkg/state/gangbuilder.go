@@ -78,6 +78,7 @@ func (b *gangBuilder) convertGangs(root types.UID) []*snapshot.Gang {
 		b.keepLackOfToleration(g)
 		validateSharing(g)
 		removeGatedPods(g)
+		b.setRestartObstacle(g)
 		b.expectReplacements(g)
 		b.setTopology(g)
 		b.finishGang(g)
@@ -422,6 +423,4 @@ func (b *gangBuilder) finishGang(g *snapshot.Gang) {
 	setExpectedEnd(g)
 	b.history.completeGang(g, b.snapshot)
 	b.describeService(g)
-	g.Restartable = !g.BelowMinimumSince.IsZero() && b.isRestartable(g)
-	g.IsNeverRestarted = b.isNeverRestarted(g)
 }

@@ -1,30 +1,56 @@
 package state
 
 import (
-	"cmp"
 	"slices"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/kinds"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
-// isReplaced reports whether a pod is known to come back after an eviction. The operators of other kinds may count the
-// eviction as a failure of the whole workload, so their pods do not qualify.
-func (c *ownerCache) isReplaced(p *pod) bool {
-	o := c.byUID[p.owner]
-	switch {
+// obstacleToReplacement returns why a pod is not known to be replaced if it is evicted together with its peers, or 0 if it is.
+func (c *ownerCache) obstacleToReplacement(p *pod) snapshot.RestartObstacle {
+	switch o := c.byUID[p.owner]; {
 	case p.ownerKind == "RayCluster":
-		return true
+		return 0
+	case metav1.GetControllerOfNoCopy(p.object) == nil:
+		return snapshot.NoController
 	case o == nil || o.deleted:
-		return false
+		return snapshot.UnknownController
+	case o.kind == replicaSetKind || o.kind == statefulSetKind || o.survivesEvictions:
+		return 0
+	case o.kind == jobKind:
+		return snapshot.JobWouldFail
+	default:
+		return kinds.ObstacleToReplacement(o.kind, p.object)
 	}
-	return o.kind == replicaSetKind || o.kind == statefulSetKind || o.survivesEvictions
+}
+
+// setRestartObstacle finds out whether the controllers of a gang would create all its pods again.
+func (b *gangBuilder) setRestartObstacle(g *snapshot.Gang) {
+	if g.Kind == "RayCluster" || g.Kind == "RayJob" {
+		return
+	}
+	for _, member := range g.Members {
+		p := b.pods.byUID[types.UID(member.UID)]
+		if p == nil {
+			continue
+		}
+		if obstacle := b.owners.obstacleToReplacement(p); obstacle != 0 {
+			owners, _ := b.owners.lineageOf(p.object)
+			if k := owners.gangOwner(); k < 0 || !owners[k].layout.Restarts {
+				g.RestartObstacle = obstacle
+			}
+			return
+		}
+	}
 }
 
 // defaultBackoffLimit is what the API server sets for a Job without spec.backoffLimit.
@@ -84,37 +110,6 @@ func (b *rayGangBuilder) markOutdatedPods(g *snapshot.Gang, group string, templa
 	}
 }
 
-// isRecreated reports whether the controller of a pod can be expected to create it again once it is lost. This is a
-// weaker promise than isReplaced: an operator that describes a gang replaces its pods unless it gives up altogether.
-func (b *gangBuilder) isRecreated(p *snapshot.Pod) bool {
-	if !p.Irreplaceable {
-		return true
-	}
-	owners, _ := b.owners.lineageOf(p.Object)
-	return owners.gangOwner() >= 0 && owners[0].kind != jobKind
-}
-
-// isRestartable reports whether a gang comes back after all of its pods were evicted. A RayJob fails with its head,
-// unless capmgr can suspend it.
-func (b *gangBuilder) isRestartable(g *snapshot.Gang) bool {
-	if g.Ray.Suspendable.UID != "" {
-		return true
-	}
-	return g.Kind != "RayJob" && !slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return !b.isRecreated(p) })
-}
-
-// isNeverRestarted reports whether a gang is a pod without a controller, or belongs to a Job that fails if it loses a single pod. Other
-// controllers may retry in ways that capmgr does not know.
-func (b *gangBuilder) isNeverRestarted(g *snapshot.Gang) bool {
-	j := b.owners.jobs[types.UID(cmp.Or(g.Controller, g.UID))]
-	if j == nil {
-		return g.IsSinglePod() && g.Controller == ""
-	}
-	withOnePod := *j
-	withOnePod.Spec.Parallelism = nil
-	return !survivesEvictions(&withOnePod)
-}
-
 // expectReplacements plans the successors of the terminating pods of a gang that is about to lose a node. Most
 // controllers create them only when the old pods are gone, and a new node can boot in the meantime.
 func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
@@ -133,7 +128,8 @@ func (b *gangBuilder) expectReplacements(g *snapshot.Gang) {
 	}
 	for _, p := range g.Members {
 		endsJob := g.Kind == "RayJob" && p.Group == ray.HeadGroup
-		if p.Terminating && lacking[p.Group] > 0 && p.Overdue != snapshot.Stuck && !endsJob && b.isRecreated(p) {
+		mayBeReplaced := !p.Irreplaceable || !g.RestartObstacle.IsCertain()
+		if p.Terminating && lacking[p.Group] > 0 && p.Overdue != snapshot.Stuck && !endsJob && mayBeReplaced {
 			lacking[p.Group]--
 			grp, successor := g.Group(p.Group), b.expectedPod(g, p.Group, b.blueprintOf(p))
 			successor.Topology = p.Topology

@@ -62,7 +62,7 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 		EvictionRequested:  p.object.DeletionTimestamp == nil && removal == askedToLeave && node != "",
 		BlocksNodeRemoval:  p.blocksDrain,
 		IsPinned:           isPinned(p.object),
-		Irreplaceable:      p.ours && !b.owners.isReplaced(p),
+		Irreplaceable:      p.ours && b.owners.obstacleToReplacement(p) != 0,
 		EvictionBlocked:    p.evictionGuard.Blocked,
 		DisruptionBudget:   p.evictionGuard.Budget,
 		DisruptionsAllowed: p.evictionGuard.Allowed,

@@ -17,6 +17,7 @@ const (
 	OftenInterrupted                   // The gang has had to start over too often without saving anything.
 	Unsaved                            // The gang starts over, and its runtime is long or unknown.
 	Unrecoverable                      // Nothing starts the work again.
+	Standing                           // The pods belong to a standing RayCluster, whose next program may not survive.
 	Supporting                         // The pods have no GPUs, but the gang's GPUs cannot work without them.
 	Serving                            // The pods belong to a service. Ray chooses which workers leave, so any of them may be the last.
 	Head                               // The pod is a Ray head.
@@ -37,17 +38,18 @@ func (r Resilience) SuitsSpot() bool { return r <= Short }
 // ResilienceOf returns the resilience of a subgroup's minimum, or of its elastic pods.
 func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 	grp, isElastic := i.Group(group), isElastic && !i.NeedsEveryWorker()
-	isRay := i.Kind == "RayCluster" || i.Kind == "RayJob"
 	switch {
 	case grp == nil:
 		return Unsaved
-	case isRay && grp == &i.Groups[0] && grp.Workers == nil:
+	case i.isRay() && grp == &i.Groups[0] && grp.Workers == nil:
 		return Head
 	case i.NeedsOnDemandNodes():
 		return Unrecoverable
 	case i.StaysUp, i.NonPreemptible && !isElastic && i.Serves():
 		return Serving
-	case isRay && isElastic && !grp.NotElastic, i.IsSpareForSpot:
+	case i.MayRunAnyProgram():
+		return Standing
+	case isElastic && i.GoesOnWithoutElasticPodsOf(grp), i.IsSpareForSpot:
 		return Replaceable
 	}
 	r := i.resilienceOfWork()
@@ -55,6 +57,13 @@ func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
 		return Supporting
 	}
 	return r
+}
+
+func (i *Info) isRay() bool { return i.Kind == "RayCluster" || i.Kind == "RayJob" }
+
+// GoesOnWithoutElasticPodsOf reports whether the program that runs now is expected to survive the loss of a subgroup's elastic pods.
+func (i *Info) GoesOnWithoutElasticPodsOf(grp *snapshot.Subgroup) bool {
+	return i.isRay() && grp != nil && !grp.NotElastic && !i.NeedsEveryWorker() && !i.NeedsOnDemandNodes()
 }
 
 // NeedsEveryWorker reports whether the gang's Ray program depends on its elastic workers as much as on its minimum. A pending placement
@@ -71,7 +80,7 @@ func (i *Info) resilienceOfWork() Resilience {
 	switch {
 	case !saves && !isShort:
 		return Unsaved
-	case i.IsNeverRestarted, i.NeedsEveryWorker() && !i.RunsRayJob():
+	case !i.ComesBack(), i.NeedsEveryWorker() && !i.RunsRayJob():
 		return Unrecoverable
 	case i.Interruptions >= maxInterruptions && !i.savesOnNotice():
 		return OftenInterrupted

@@ -96,9 +96,6 @@ type Gang struct {
 	// zero while they cannot be created, because other pods of the minimum have no node yet.
 	ExpectedUntil time.Time
 
-	// Restartable is true if the gang runs below its minimum, and would come back if all its pods were evicted.
-	Restartable bool
-
 	// SchedulingGates names the gates that keep pods out of Members.
 	SchedulingGates []string
 	// MissingPodGroup is the name of a PodGroup that the gang's pod refers to but that does not exist. It is empty otherwise.
@@ -209,8 +206,8 @@ type Lifetime struct {
 	// CheckpointInterval is how often the gang saves its work on its own. It is 0 if it takes no regular checkpoints.
 	CheckpointInterval time.Duration
 
-	// IsNeverRestarted is true if the gang is known not to come back after it has lost its pods.
-	IsNeverRestarted bool
+	// RestartObstacle is zero for Ray workloads. To find out whether a gang survives the loss of its pods, ask ComesBack.
+	RestartObstacle RestartObstacle
 	// IsSpareForSpot is true if the gang stands for spare GPUs, and the work that they are kept for mostly runs on Spot nodes.
 	IsSpareForSpot bool
 }

@@ -59,8 +59,7 @@ func (s *Snapshot) IsBeingLeft(node string) bool {
 // AwaitsSuccessors reports whether a gang stays on a deleted node until it has another place. Other work would lose what it does meanwhile.
 func (s *Snapshot) AwaitsSuccessors(g *Gang) bool {
 	saves := g.CheckpointTime > 0 || g.CheckpointInterval > 0
-	resumes := g.End == nil && !g.IsNeverRestarted && !g.FailsIfStopped()
-	return !s.Scheduling.KeepsOutdatedNodes && (g.StaysUp || (saves && resumes && s.Scheduling.MovesCheckpointedWork))
+	return !s.Scheduling.KeepsOutdatedNodes && (g.StaysUp || (saves && g.ComesBack() && s.Scheduling.MovesCheckpointedWork))
 }
 
 // RestAfterMove is how long a replica that capmgr has moved is not moved again to save money.

@@ -50,8 +50,8 @@ func (g *Gang) MayBeBusy(p *Pod) bool { return !g.RayAnswers() || !p.IsIdleRayNo
 // NeedsOnDemandNodes reports whether an interruption could fail the gang's RayJob for good.
 func (g *Gang) NeedsOnDemandNodes() bool { return g.FailsIfStopped() || !g.AllowsGuesses() }
 
-// RefusesSpot reports whether a gang that needs on-demand nodes waits for them even if it could only start on Spot nodes. A retry would lose
-// its place that way if it had run on Spot nodes within a tight budget, so it risks one of its own retries instead.
+// RefusesSpot reports whether a gang that needs on-demand nodes waits for them even if it could only start on Spot nodes. A standing cluster
+// would keep such nodes for good. A retry would lose its place by waiting, so it risks one of its own retries instead.
 func (g *Gang) RefusesSpot() bool {
-	return g.FailsIfStopped() || (g.NeedsOnDemandNodes() && !g.Ray.Net.HasOwnRetry)
+	return g.FailsIfStopped() || g.MayRunAnyProgram() || (g.NeedsOnDemandNodes() && !g.Ray.Net.HasOwnRetry)
 }

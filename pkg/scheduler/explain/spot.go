@@ -15,6 +15,7 @@ import (
 type spotUse struct {
 	group             string
 	isElastic, isSpot bool
+	isRunning         bool
 }
 
 // addSpotChoice says why a gang has Spot or on-demand nodes, if its queue may buy both.
@@ -25,11 +26,16 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 	path := x.Queues.Path(o.Queue)
 	purchase, policy := x.Market.NewPurchase(o.Info, path), x.Snapshot.SpotPolicyOf(path)
 	var clauses []string
+	var remedy string
 	for use, pod := range x.spotUses(o) {
 		if choice := purchase.SpotChoiceFor(pod, use.isElastic); choice.HasBoth {
 			// The expected loss changes over time, and says nothing about the nodes that a gang got earlier.
 			choice.RisksTooMuch = choice.RisksTooMuch && len(o.Running) == 0
-			clauses = append(clauses, spotClause(use.isSpot, o.ResilienceOf(use.group, use.isElastic), choice, policy))
+			r := o.ResilienceOf(use.group, use.isElastic)
+			clauses = append(clauses, spotClause(use.isSpot, use.isRunning && mayHaveSuitedSpot(o.Info, r), r, choice, policy))
+			if !use.isSpot && !choice.IsListed && policy == snapshot.SpotAuto && (r == gang.Unrecoverable || r == gang.Standing) {
+				remedy = remedyForSpot(o.Gang)
+			}
 		} else if purchase.SelectsKind(pod, use.isSpot) {
 			clauses = append(clauses, nodesOfKind(use.isSpot)+" where its node selector or affinity allows no others")
 		}
@@ -38,6 +44,25 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 		slices.Sort(clauses)
 		s.Message = s.Message.Then("It gets %s", joinClauses(slices.Compact(clauses)))
 	}
+	if remedy != "" {
+		s.Message = s.Message.Then("To let it have Spot nodes, %s", remedy)
+	}
+}
+
+// remedyForSpot returns the setting that would let a gang have Spot nodes although nothing restarts its work now, or "" if there is none.
+func remedyForSpot(g *snapshot.Gang) string {
+	switch g.RestartObstacle {
+	case snapshot.JobWouldFail:
+		return "give its Job a podFailurePolicy that ignores DisruptionTarget, or a backoffLimit for all its pods"
+	case snapshot.OperatorWouldFail:
+		return "set the restartPolicy of its replicas to OnFailure"
+	case snapshot.NoController, snapshot.UnknownController:
+		return "select them with a node selector"
+	}
+	if g.MayRunAnyProgram() && !g.FailsIfStopped() {
+		return "annotate it with capmgr.io/tolerates-worker-loss if its programs survive the loss of a worker"
+	}
+	return ""
 }
 
 // joinClauses joins sorted clauses, and names each kind of node only once.
@@ -66,7 +91,7 @@ func (x *Explainer) spotUses(o *facts.Outcome) map[spotUse]*snapshot.Pod {
 			}
 			counts[grp.Name]++
 			if g := x.Snapshot.NodeGroup(c.Node.Group); g != nil && !g.OnlyReserved() {
-				uses[spotUse{grp.Name, counts[grp.Name] > grp.Min, isSpot}] = c.Pod
+				uses[spotUse{grp.Name, counts[grp.Name] > grp.Min, isSpot, c.Pod.Node != ""}] = c.Pod
 			}
 		}
 	}
@@ -81,6 +106,7 @@ var resilienceClauses = map[gang.Resilience]string{
 	gang.OftenInterrupted: "on-demand nodes because it has been interrupted repeatedly",
 	gang.Unsaved:          "on-demand nodes because it has neither regular checkpoints nor a known short runtime",
 	gang.Unrecoverable:    "on-demand nodes because nothing would restart its work after an interruption",
+	gang.Standing:         "on-demand nodes because nothing would restart the programs of a standing RayCluster",
 	gang.Supporting:       "on-demand nodes for its pods without GPUs because the others depend on them",
 	gang.Serving:          "on-demand nodes because it is a service",
 	gang.Head:             "an on-demand node for its head because a Ray cluster ends with its head",
@@ -93,7 +119,12 @@ func nodesOfKind(isSpot bool) string {
 	return "on-demand nodes"
 }
 
-func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, policy snapshot.SpotPolicy) string {
+// mayHaveSuitedSpot reports whether pods that do not suit Spot nodes now may have done so when they started.
+func mayHaveSuitedSpot(g *gang.Info, r gang.Resilience) bool {
+	return g.NeedsEveryWorker() || r == gang.Standing || r == gang.Unrecoverable || r == gang.OftenInterrupted
+}
+
+func spotClause(isSpot, hasChanged bool, r gang.Resilience, choice scaling.SpotChoice, policy snapshot.SpotPolicy) string {
 	nodes, isAuto := nodesOfKind(isSpot), policy == snapshot.SpotAuto
 	switch {
 	case isAuto && r == gang.Head && !isSpot:
@@ -108,6 +139,8 @@ func spotClause(isSpot bool, r gang.Resilience, choice scaling.SpotChoice, polic
 		return nodes + " because the spotPolicy of its queue is " + string(policy)
 	case r.SuitsSpot() == isSpot:
 		return resilienceClauses[r]
+	case isSpot && hasChanged:
+		return "Spot nodes for the pods that already run on them, although on-demand nodes would suit it better"
 	case isSpot:
 		return "Spot nodes where no on-demand nodes were available within its limits, or its pods on them were removed"
 	case choice.RisksTooMuch:

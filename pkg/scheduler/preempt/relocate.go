@@ -48,7 +48,7 @@ func staysInPlace(v *Victim) bool {
 func (c Cluster) comesBack(v *Victim) bool {
 	g := v.Gang
 	isAdmitted := c.IsAdmitted == nil || c.IsAdmitted(g)
-	if !isAdmitted || !isReplaced(v) {
+	if !isAdmitted || !v.comesBack() {
 		return false
 	}
 	defer c.Journal.Rollback(c.Journal.Checkpoint())
@@ -58,18 +58,14 @@ func (c Cluster) comesBack(v *Victim) bool {
 	return c.Queues.Exceeded(g, v.Request, queue.Allocated) == nil
 }
 
-// isReplaced reports whether the pods of a victim will be created again after their eviction.
-func isReplaced(v *Victim) bool {
+// comesBack reports whether equal pods will take the victim's place after its eviction, and go on with its work.
+func (v *Victim) comesBack() bool {
 	switch g := v.Gang; {
-	case g.End != nil || slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
+	case slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Outdated }):
 		return false
-	case v.isFragile && !g.RunsRayJob() && !g.IsDeclaredService(), v.Whole && g.FailsIfStopped(): // The pods may come back, but their program does not.
-		return false
-	case v.Whole && g.Ray.Suspendable.UID != "": // capmgr suspends the owner, and resumes it later.
-		return true
-	case g.StaysUp && g.RootOwner.Kind == "LeaderWorkerSet":
-		return true
-	case v.Whole && g.Kind == "RayJob": // The job fails with its head.
+	case v.Whole:
+		return g.CanBeStoppedAsWhole()
+	case g.End != nil, v.isFragile && g.IsStandingCluster():
 		return false
 	}
 	return !slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Irreplaceable })

@@ -1,6 +1,7 @@
 package controlplane
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -41,6 +42,8 @@ type stage struct {
 	keepsNames bool
 	// vital is true if the whole gang starts again when one of the pods is lost.
 	vital bool
+	// restartPolicy replaces the policy of the template, unless it is empty.
+	restartPolicy corev1.RestartPolicy
 }
 
 // dependency is met when all pods of an earlier stage have reached a given state.
@@ -145,6 +148,7 @@ func (s *slot) newPod(objects *store.Store) *corev1.Pod {
 	}
 	p := s.stage.set.Pod(s.number)
 	p.Namespace, p.Name, p.OwnerReferences = u.GetNamespace(), s.name, []metav1.OwnerReference{owner}
+	p.Spec.RestartPolicy = cmp.Or(s.stage.restartPolicy, p.Spec.RestartPolicy)
 	if s.exclusive != nil && !s.exclusive.admit(s, p, objects) {
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 )
 
@@ -95,9 +96,29 @@ func applyKubeflowRules(g *gang, job map[string]any) {
 	for _, st := range g.stages {
 		st.keepsNames = st != launcher
 	}
+	spec, _ := job["spec"].(map[string]any)
+	for key, value := range spec {
+		roles, _ := value.(map[string]any)
+		for role := range roles {
+			if st := g.stage(strings.ToLower(role)); st != nil && strings.HasSuffix(key, "ReplicaSpecs") {
+				st.restartPolicy = kubeflowRestartPolicy(g.workload.GetKind(), text(roles, role, "restartPolicy"))
+			}
+		}
+	}
 	if text(job, "spec", "launcherCreationPolicy") == "WaitForWorkersReady" {
 		launcher.waitFor(g.stage("worker"), hasStarted)
 	}
+}
+
+// kubeflowRestartPolicy returns the policy that the pods of a role get. Only a PyTorchJob restarts its pods by default.
+func kubeflowRestartPolicy(kind, ofRole string) corev1.RestartPolicy {
+	switch {
+	case ofRole == "" && kind == "PyTorchJob":
+		return corev1.RestartPolicyOnFailure
+	case ofRole == "" || ofRole == "ExitCode":
+		return corev1.RestartPolicyNever
+	}
+	return corev1.RestartPolicy(ofRole)
 }
 
 // applySparkRules lets the driver create the executors. An application that loses its driver is submitted again, as with

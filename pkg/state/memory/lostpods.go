@@ -81,7 +81,7 @@ func (c *gangChange) record() {
 // any other gang proves nothing, unless no controller could bring its pods back.
 func (c *gangChange) endsWorkload() bool {
 	switch g := c.before; {
-	case isBarePod(g):
+	case g.IsBarePod():
 		return true
 	case c.after == nil:
 		hasController := func(p *snapshot.Pod) bool { return p.Object != nil && metav1.GetControllerOfNoCopy(p.Object) != nil }
@@ -167,8 +167,6 @@ func hasWorked(g *snapshot.Gang) bool {
 	wasReady := !g.NeverWorked || g.Health == snapshot.Running
 	return wasReady && !isPartlyBound && g.Ray.Program.AwaitsGroupSince.IsZero()
 }
-
-func isBarePod(g *snapshot.Gang) bool { return g.IsSinglePod() && g.Controller == "" }
 
 // hasFailed reports whether some pods leave because the program has failed. An operator may then delete the healthy ones too.
 func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {

@@ -19,7 +19,7 @@ type Working struct {
 func WorkingIn(s *snapshot.Snapshot) (all map[string]Working) {
 	for _, g := range s.Gangs {
 		w, isKnown := all[g.ReplacedBy()]
-		if (!isKnown && len(all) == maxLosses) || isBarePod(g) || !hasWorked(g) || g.Health == snapshot.Failing {
+		if (!isKnown && len(all) == maxLosses) || g.IsBarePod() || !hasWorked(g) || g.Health == snapshot.Failing {
 			continue
 		}
 		for _, p := range confirmedOnlyIn(g, nil) {

@@ -23,6 +23,9 @@ type Layout struct {
 	// Gangs is the number of gangs that the object has.
 	Gangs int
 
+	// Restarts is true if the operator starts the whole workload again after a failure.
+	Restarts bool
+
 	// Labels and Annotations carry the settings from the spec of a PodGroup, in the form that other workloads use for them.
 	Labels, Annotations map[string]string
 

@@ -76,7 +76,7 @@ func rolesOf(kind *v1alpha1.WorkloadKind, top field) (roles []role) {
 
 func (r *reader) workload(kind *v1alpha1.WorkloadKind) *Layout {
 	roles := rolesOf(kind, r.top)
-	l := &Layout{partLabels: kind.RoleLabels, HasLeaders: kind.Roles[0].Leader, Gangs: 1}
+	l := &Layout{partLabels: kind.RoleLabels, HasLeaders: kind.Roles[0].Leader, Gangs: 1, Restarts: restarts(kind.Kind, r.top)}
 	if len(roles) == 0 || l.HasLeaders && len(roles) < len(kind.Roles) {
 		r.err = errors.New(strings.Trim(kind.Roles[len(kind.Roles)-1].Path, ".*") + ": required")
 		return l

@@ -52,7 +52,7 @@ func pathsOf(kind *v1alpha1.WorkloadKind, u *unstructured.Unstructured) (paths [
 		add("", statusConditions, key)
 	}
 	add("", kind.MinRoles)
-	for _, path := range kind.MinMember {
+	for _, path := range slices.Concat(kind.MinMember, restartFields[kind.Kind]) {
 		add("", path)
 	}
 	for _, r := range kind.Roles {

@@ -20,7 +20,7 @@ import (
 func (hs *Holds) HoldPlaces() {
 	hs.places = slices.DeleteFunc(slices.Clone(hs.KeptPlaces), func(p *cluster.KeptPlace) bool { return len(p.Held.Pods) == 0 })
 	for _, e := range hs.Evictions() {
-		if g := e.Gang; e.Interrupted && g.End == nil && !g.IsNeverRestarted {
+		if g := e.Gang; e.Interrupted && g.End == nil && !g.IsBarePod() {
 			loss, tariff := snapshot.Loss{Admission: snapshot.Admission{Queue: g.Queue}}, billing.NewTariff(hs.Snapshot)
 			for _, p := range e.Pods {
 				loss.Pods = append(loss.Pods, tariff.Lose(p))

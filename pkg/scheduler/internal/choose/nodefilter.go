@@ -26,6 +26,8 @@ type NodeFilter struct {
 
 	// Shunned has the nodes that each waiting pod stays off. It is nil in a cluster without Spot nodes.
 	Shunned map[*snapshot.Pod]shunned
+	// ended is nil until justEnded needs it.
+	ended *[]*gang.Info
 }
 
 // shunned is a kind of node that a pod stays off.
@@ -145,7 +147,7 @@ func (nf *NodeFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 	slices.Sort(levels)
 	for _, level := range slices.Compact(levels) {
 		nf.shunFrom(level, item, roles)
-		if nf.fitsShunning(item) {
+		if nf.fitsShunning(item) || nf.fitsWithoutLeftovers(item) {
 			return
 		}
 		if own, theirs := nf.Divide(item); len(theirs) > 0 && nf.rules.MayAskAutoscaler(item) && nf.fitsShunning(own) {
@@ -163,7 +165,7 @@ func (nf *NodeFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 func (nf *NodeFilter) shunFrom(level gang.Resilience, item *queue.Item, roles map[string]spotRole) {
 	nf.shun(item.Pods, noKind)
 	for _, p := range item.Pods {
-		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && item.Gang.RefusesSpot()) {
+		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && !r.ListsSpotFirst && item.Gang.RefusesSpot()) {
 			nf.Shunned[p] = r.fears()
 		}
 	}
@@ -238,6 +240,49 @@ func (nf *NodeFilter) tryShunning(item *queue.Item) shunningTrial {
 func (nf *NodeFilter) fitsShunning(item *queue.Item) bool {
 	t := nf.placeShunning(item, true)
 	return t.fits || t.isUnsound && nf.tryShunning(item).fits
+}
+
+// fitsWithoutLeftovers reports whether an item could buy its nodes if the Spot nodes that other work has left did not count against a
+// limit. Like empty nodes of the wrong size, they are then terminated to make room.
+func (nf *NodeFilter) fitsWithoutLeftovers(item *queue.Item) bool {
+	if nf.Market == nil || !nf.hasLeftovers() || !nf.mayWait(item) {
+		return false
+	}
+	defer nf.Journal.Rollback(nf.Journal.Checkpoint())
+	for _, g := range nf.justEnded() {
+		nf.Preemption.EvictGang(g)
+	}
+	room, _ := nf.finder.findRoom(item, nil)
+	return len(room.Freed) > 0 && !room.IsDoubtful
+}
+
+// hasLeftovers reports whether a Spot node is empty, or may be so in a moment.
+func (nf *NodeFilter) hasLeftovers() bool {
+	for _, n := range nf.Nodes.DrainedByName() {
+		if nf.Snapshot.IsSpot(n.Node) {
+			return true
+		}
+	}
+	isEmpty := func(n *snapshot.Node) bool { return !n.IdleSince.IsZero() && nf.Snapshot.IsSpot(n) }
+	return len(nf.justEnded()) > 0 || slices.ContainsFunc(nf.Nodes.Notable, isEmpty)
+}
+
+// findJustEnded returns the gangs that have only just finished, so that their operator is probably about to delete their pods.
+func (nf *NodeFilter) findJustEnded() (ended []*gang.Info) {
+	for _, g := range nf.Ordered {
+		if g.IsAbandoned() && len(g.Running) > 0 && !nf.HasPassed(g.End.At.Add(snapshot.PodCreationTimeout)) {
+			ended = append(ended, g)
+		}
+	}
+	return ended
+}
+
+// justEnded is findJustEnded, computed once for each decision.
+func (nf *NodeFilter) justEnded() []*gang.Info {
+	if nf.ended == nil {
+		nf.ended = new(nf.findJustEnded())
+	}
+	return *nf.ended
 }
 
 func (nf *NodeFilter) placeShunning(item *queue.Item, anyCost bool) (t shunningTrial) {

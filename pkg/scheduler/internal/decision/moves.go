@@ -11,7 +11,7 @@ import (
 // ResumesAfterMove reports whether a gang may be restarted as a whole, because it saves checkpoints.
 func (d *Decision) ResumesAfterMove(g *gang.Info, p *snapshot.Pod) bool {
 	saves := g.CheckpointInterval > 0 || preempt.SavesWhenEvicted(g, p)
-	resumes := g.Kind != "RayCluster" && !g.IsNeverRestarted && len(g.Running) <= MaxRestartedPods
+	resumes := g.Kind != "RayCluster" && g.ComesBack() && len(g.Running) <= MaxRestartedPods
 	return saves && resumes && d.Snapshot.Scheduling.MovesCheckpointedWork
 }
 

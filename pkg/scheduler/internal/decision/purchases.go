@@ -63,7 +63,7 @@ func (d *Decision) NodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 
 // HasBoughtForRestart reports whether a gang below its minimum is waiting for nodes that its running pods keep it from using.
 func (d *Decision) HasBoughtForRestart(g *gang.Info) bool {
-	if !g.Restartable || !g.WasComplete || !g.RequiresDomain() {
+	if !g.IsRestartable() || !g.WasComplete || !g.RequiresDomain() {
 		return false
 	}
 	bought := 0

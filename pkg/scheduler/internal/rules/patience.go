@@ -50,6 +50,6 @@ func (ru *Rules) mayMoveLater(item *queue.Item) bool {
 	case g.NonPreemptible || g.FailsIfStopped():
 		return false
 	}
-	isReplaceable := g.ResilienceOf(p.Group, item.Unit != nil) == gang.Replaceable && !g.MayFailWithoutWorker()
+	isReplaceable := item.Unit != nil && g.GoesOnWithoutElasticPodsOf(g.Group(p.Group)) && !g.MayFailWithoutWorker()
 	return isReplaceable || ru.ResumesAfterMove(g, p)
 }

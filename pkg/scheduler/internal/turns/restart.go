@@ -19,7 +19,7 @@ import (
 // If that place is on new nodes, the gang keeps running until they are usable, so that it loses nothing if the cloud refuses them. mayBuy is
 // false when that time has come.
 func (rc *recovery) restart(o *facts.Outcome, mayBuy bool) bool {
-	if !o.Restartable || !lacksCapacity(o) || rc.IsTruncated() {
+	if !o.IsRestartable() || !lacksCapacity(o) || rc.IsTruncated() {
 		return false
 	}
 	checkpoint, before, evictions := rc.Journal.Checkpoint(), rc.Victims.Evicted, len(rc.Evictions())
