@@ -15,6 +15,8 @@ type team struct {
 	config, cluster           object
 
 	hasSpot, removesOldest, forbidsMoves bool
+	// competes is true if research and dev are equal teams that borrow from each other, and hasIdlePolicy if dev gives up idle GPUs.
+	competes, hasIdlePolicy bool
 }
 
 // market is a node group.
@@ -29,7 +31,7 @@ func drawTeam(d dice) team {
 	t.prod, t.research = min(12, max(4, t.gpus/4)), t.gpus/8*4
 	t.dev = t.gpus - t.prod - t.research
 	t.config = object{"apiVersion": "config.capmgr.io/v1alpha1", "kind": "CapacityManagerConfiguration"}
-	t.cluster = object{"nodes": []object{{"name": "cpu-1", "cpu": 96, "memory": "384Gi"}}}
+	t.cluster = object{"nodes": []object{t.cpuNode()}}
 	sizes, zones := []string{"xlarge", "12xlarge", "48xlarge"}, []string{"us-east-1a", "us-east-1b"}
 	if d.about("choice").chance(0.1) { // Such a fortnight takes several times as long to play.
 		sizes, zones = append(sizes, "2xlarge", "4xlarge"), append(zones, "us-east-1c")
@@ -58,8 +60,13 @@ func drawTeam(d dice) team {
 		t.drawQueue(d, "research", t.research, t.research),
 		t.drawQueue(d, "dev", t.dev, t.dev*oneOf(d, 1, 1, 2)),
 	}
+	if d.seed%3 != 0 { // Unlike a chance, this also holds for the few fortnights that CI plays.
+		t.compete(d.about("competition"))
+	}
 	return t
 }
+
+func (team) cpuNode() object { return object{"name": "cpu-1", "cpu": 96, "memory": "384Gi"} }
 
 // budgetFor returns the hourly dollars that just pay for some GPUs on g5.12xlarge.
 func budgetFor(gpus int) float64 { return math.Ceil(1.42 * float64(gpus)) }

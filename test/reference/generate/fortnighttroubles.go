@@ -31,7 +31,9 @@ func (t team) drawTroubles(d dice) (all []episode) {
 			if len(all) > 0 && d.chance(0.3) { // Two things go wrong at a time.
 				at = oneOf(d, all...).events[0].at + d.span(0, 20*time.Minute) - 5*time.Minute
 			}
-			all = append(all, kind.draw(t, d, at))
+			if e := kind.draw(t, d, at); len(e.events) > 0 { // Fixed nodes are spared the troubles of a cloud.
+				all = append(all, e)
+			}
 		}
 	}
 	return all

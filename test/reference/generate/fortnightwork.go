@@ -16,10 +16,9 @@ func (t team) drawWork(d dice) []episode {
 		all, peak = append(all, drawDeployment(d.about("web"))), peak-2
 	}
 	all = append(all, t.drawService(d.about("chat"), peak))
-	for at, k := time.Minute, 1; at < 12*day; k++ {
-		runtime := d.span(10*time.Hour, 60*time.Hour)
-		all = append(all, t.drawTraining(d, fmt.Sprint("train", k), at, runtime))
-		at += d.span(runtime*3/4, runtime*3/2)
+	all = append(all, t.drawTrainings(d, "research", "train")...)
+	if t.competes {
+		all = append(all, t.drawRivalWork(d.about("rival"))...)
 	}
 	for _, n := range workdays {
 		morning := time.Duration(n) * day
@@ -107,13 +106,26 @@ func rayJobOf(name, queue string, retries int, workers object) object {
 	}
 }
 
-func (t team) drawTraining(d dice, name string, at, runtime time.Duration) episode {
+// drawTrainings returns the trainings of a queue, which follow each other with some gaps and overlaps.
+func (t team) drawTrainings(d dice, queue, prefix string) (all []episode) {
+	for at, k := time.Minute, 1; at < 12*day; k++ {
+		runtime := d.span(10*time.Hour, 60*time.Hour)
+		all = append(all, t.drawTraining(d, fmt.Sprint(prefix, k), queue, at, runtime))
+		at += d.span(runtime*3/4, runtime*3/2)
+	}
+	return all
+}
+
+func (t team) drawTraining(d dice, name, queue string, at, runtime time.Duration) episode {
 	gpus := oneOf(d, 1, 1, 4)
 	if t.research > 16 {
 		gpus = 4
 	}
 	workers := max(1, t.research/oneOf(d, 1, 1, 2)/gpus)
-	manifest := rayJobOf(name, "research", 3, rayWorkers("gpu", workers, workers, workers, gpus))
+	if t.competes { // Some trainings leave a part of the quota to small jobs, and some have to borrow.
+		workers = max(1, t.research*oneOf(d, 2, 3, 4, 4, 4, 6)/4/gpus)
+	}
+	manifest := rayJobOf(name, queue, 3, rayWorkers("gpu", workers, workers, workers, gpus))
 	if d.chance(0.6) {
 		child(manifest, "metadata", "annotations")["capmgr.io/checkpoint-interval"] = "30m"
 	}
