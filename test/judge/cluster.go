@@ -1,7 +1,7 @@
 // Package judge checks the guarantees of docs/reference/guarantees.md by watching a cluster as its administrator could.
 //
 // It reads the objects, the instances, the configuration and what `capmgr status` says. It never reads a snapshot, a plan or the saved
-// state, so a mistake in them cannot excuse itself. Limits works in any cluster. Guarantees checks the other four over a long history.
+// state, so a mistake in them cannot excuse itself. Limits works in any cluster. Guarantees checks the other five over a long history.
 package judge
 
 import (
@@ -23,6 +23,7 @@ type Cluster struct {
 	Queues   []*queuev2.Queue
 	Requests []*v1alpha1.CapacityRequest
 	Groups   []Group
+	Nodes    []*corev1.Node // Nodes includes those outside the groups. Limits does not need it.
 	// Object returns an object of any kind, or nil.
 	Object func(types.UID) metav1.Object
 }
@@ -56,7 +57,7 @@ type Instance struct {
 	Node *corev1.Node
 }
 
-// Guarantee names one of the five guarantees.
+// Guarantee names one of the six guarantees.
 type Guarantee string
 
 // These are the guarantees, in the order of the manual.
@@ -66,6 +67,7 @@ const (
 	LimitsHold   Guarantee = "limits hold"
 	DoesNoHarm   Guarantee = "saving money does no harm, and failing costs little"
 	HonestHealth Guarantee = "Healthy means that nothing needs you"
+	OwnQuota     Guarantee = "a team's quota is its own"
 )
 
 // Violation is evidence that a guarantee was broken.

@@ -9,21 +9,25 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// Guarantees checks all five guarantees over a long history, and writes its timeline. It knows Ray's kinds, Deployments and StatefulSets.
+// Guarantees checks all six guarantees over a long history, and writes its timeline. It knows Ray's kinds, Deployments and StatefulSets.
 // The zero value is ready to use.
 type Guarantees struct {
+	// IsIdle reports whether the GPUs of a workload do nothing, as its metrics would show. It may be nil.
+	IsIdle func(name string) bool
+
 	limits Limits
 	// before and now are the last two views.
 	before, now *view
 	workloads   []*workload
 	// reported has the latest statuses, by the UID of the top owner.
 	reported map[types.UID]Status
+	stops    []*stop
 	money    money
 	health   health
-	// spent has the least that each queue has spent in this month.
-	spent map[string]float64
+	// spent has the least that each queue has spent in this month, and highestRate the most that its pods have cost in an hour.
+	spent, highestRate map[string]float64
 
-	refusalRecordedAt time.Time
+	installedAt, refusalRecordedAt time.Time
 
 	// Violations has the first violation of each rule.
 	Violations []Violation
@@ -34,10 +38,6 @@ type Guarantees struct {
 type Status struct {
 	Gang   types.UID
 	Reason string
-	// IsPreempted is true if the status names a workload for which the gang was stopped.
-	IsPreempted bool
-	// Preempts is true if the status says that the gang, or the next pod of a running one, waits for a preemption.
-	Preempts bool
 }
 
 // Report passes the statuses that go with the next calls of Note and Check.
@@ -47,7 +47,7 @@ func (j *Guarantees) Report(statuses []Status) {
 	}
 	j.reported = map[types.UID]Status{}
 	for _, s := range statuses {
-		if gang := j.now.Object(s.Gang); gang != nil && (s.Reason != "Running" || s.IsPreempted || s.Preempts) {
+		if gang := j.now.Object(s.Gang); gang != nil && s.Reason != "Running" {
 			j.reported[j.now.topOwner(gang).GetUID()] = s
 		}
 	}
@@ -77,12 +77,17 @@ func (j *Guarantees) observe(isByCapmgr bool) {
 	j.checkInstances()
 	steps := j.now.steps()
 	j.checkMonthlyBudgets(steps)
+	if isByCapmgr {
+		j.noteStops()
+	}
+	j.followStops(steps)
 	for _, w := range j.workloads {
 		j.checkPlace(w, steps, isByCapmgr)
 		j.checkJob(w, isByCapmgr)
 		j.checkMoves(w, isByCapmgr)
 		j.checkProgress(w)
 	}
+	j.checkOwners()
 }
 
 func (j *Guarantees) violated(g Guarantee, rule, format string, args ...any) {

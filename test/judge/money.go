@@ -1,12 +1,9 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
-
-	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
-
-	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 const (
@@ -17,8 +14,8 @@ const (
 	maxDailyWaste = 25
 	// maxStalled is for how long a workload may hold GPUs without becoming ready, over all its attempts.
 	maxStalled = 8 * time.Hour
-	// maxEmpty is how long a billed node may stay empty on a quiet day.
-	maxEmpty = 3 * time.Hour
+	// maxEmpty is how long a billed node may stay empty. It may be kept for half an hour for a retry, and then as spare capacity.
+	maxEmpty = 90 * time.Minute
 	// clearlyHigher is the ratio of two bills that another order of the same jobs does not explain.
 	clearlyHigher = 1.1
 )
@@ -31,9 +28,10 @@ type money struct {
 	// failedAt is when the last such instance went.
 	failedAt time.Time
 	wasted   []waste
-	// quietSince is when the quiet day began, and emptySince since when each instance has been without pods on that day.
-	quietSince time.Time
+	// emptySince is since when each instance has been without pods.
 	emptySince map[string]time.Time
+	// quietSince is when the quiet day began.
+	quietSince time.Time
 	// quietLaunches counts the instances that have been launched on that day since a pod last started.
 	quietLaunches int
 }
@@ -64,9 +62,7 @@ func (j *Guarantees) CompareWith(unmoved Bill) {
 }
 
 // BeginQuietDay says that from now on nothing is submitted or changed, and nothing goes wrong.
-func (j *Guarantees) BeginQuietDay(now time.Time) {
-	j.money.quietSince, j.money.emptySince = now, map[string]time.Time{}
-}
+func (j *Guarantees) BeginQuietDay(now time.Time) { j.money.quietSince = now }
 
 func (v *view) machine(id string) *machine {
 	if k := slices.IndexFunc(v.machines, func(m *machine) bool { return m.ID == id }); k >= 0 {
@@ -88,6 +84,7 @@ func (j *Guarantees) checkInstances() {
 			a.failingSince, j.health.concealed = time.Time{}, ""
 		}
 	}
+	j.checkEmptyNodes()
 	if !a.quietSince.IsZero() {
 		j.checkRest()
 	}
@@ -110,32 +107,38 @@ func (j *Guarantees) addWaste(m *machine) {
 	}
 }
 
-// checkRest objects to nodes that stay empty on a quiet day, and to purchases that go on although no pod starts.
+// checkEmptyNodes objects to billed nodes that stay empty.
+func (j *Guarantees) checkEmptyNodes() {
+	before := j.money.emptySince
+	j.money.emptySince = map[string]time.Time{}
+	for _, m := range j.now.machines {
+		if len(m.pods) > 0 || m.staysAnyway || m.Node == nil {
+			continue
+		}
+		since := cmp.Or(before[m.ID], j.now.Now)
+		if j.money.emptySince[m.ID] = since; j.since(since) > maxEmpty {
+			j.violated(DoesNoHarm, "a node stays empty", "%s has been empty for %s", m.ID, formatDuration(j.since(since)))
+		}
+	}
+}
+
+// checkRest objects to purchases that go on although no pod starts on a quiet day.
 func (j *Guarantees) checkRest() {
 	a := &j.money
 	if slices.ContainsFunc(j.now.pods, func(p *pod) bool { return p.isNew }) {
 		a.quietLaunches = 0
 	}
-	for _, m := range j.now.machines {
-		if j.before.machine(m.ID) == nil {
-			a.quietLaunches++
-		}
-		since := a.emptySince[m.ID]
-		j.track(&since, len(m.pods) == 0 && !m.staysAnyway)
-		if a.emptySince[m.ID] = since; j.since(since) > maxEmpty {
-			j.violated(DoesNoHarm, "the cluster does not come to rest", "%s has been empty for %s", m.ID, formatDuration(j.since(since)))
-		}
-	}
+	a.quietLaunches += count(j.now.machines, func(m *machine) bool { return j.before.machine(m.ID) == nil })
 	if a.quietLaunches > 2*max(1, len(j.now.machines), len(j.now.pods)) {
 		j.violated(DoesNoHarm, "the cluster does not come to rest", "%d instances were launched, and no pod has started", a.quietLaunches)
 	}
 }
 
-// checkMoves counts the pods that capmgr stops by its own choice. Replicas have no identity, so a service may have one move a day for each.
+// checkMoves keeps track of the size of a workload for countMove, and objects if capmgr keeps stopping its pods on a quiet day.
 func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 	w.moves = slices.DeleteFunc(w.moves, func(at time.Time) bool { return j.since(at) >= day })
-	holdsGPUs := func(p *pod) bool { return p.isBound() && p.MilliGPU > 0 }
-	if len(w.moves) == 0 && w.quietStops == 0 {
+	isWatched := slices.ContainsFunc(j.stops, func(s *stop) bool { return s.victim == w })
+	if len(w.moves) == 0 && w.quietStops == 0 && !isWatched {
 		w.mostPods = 0
 	}
 	w.mostPods = max(w.mostPods, count(w.pods, holdsGPUs))
@@ -143,38 +146,25 @@ func (j *Guarantees) checkMoves(w *workload, isByCapmgr bool) {
 		w.moves = w.moves[min(len(w.moves), count(w.stopped, holdsGPUs)):]
 		return
 	}
-	hasToGo := func(p *pod) bool {
-		return p.machine != nil && (!p.machine.isUsable() || p.machine.IsOutdated || hasVersions(w.Object) && p.isOnSpotUnasked())
-	}
-	isForced := w.status.IsPreempted || slices.ContainsFunc(w.stopped, hasToGo)
-	for _, p := range only(w.stopped, holdsGPUs) {
-		if j.since(j.money.quietSince) > noticeTime {
-			w.quietStops++
-		}
-		if p.isReady() && !isForced {
-			w.moves = append(w.moves, j.now.Now)
-			j.money.bill.Moves++
-		}
-	}
-	if !isForced && w.preemptedAt.Before(j.now.Now) && w.losesUnsavedWork() {
-		j.violated(DoesNoHarm, "a move destroys unsaved work", "capmgr has restarted %s, which declares no checkpoints", w.GetName())
-	}
-	if hasVersions(w.Object) && len(w.moves) > w.mostPods {
-		j.violated(DoesNoHarm, "a replica moves more than once a day", "the %d replicas of %s were moved %d times in %s",
-			w.mostPods, w.GetName(), len(w.moves), formatDuration(j.since(w.moves[0])))
+	if j.since(j.money.quietSince) > noticeTime {
+		w.quietStops += count(w.stopped, holdsGPUs)
 	}
 	if w.quietStops > 2*w.mostPods {
 		j.violated(DoesNoHarm, "the cluster does not come to rest", "%d pods of %s were stopped on a quiet day", w.quietStops, w.GetName())
 	}
 }
 
-// losesUnsavedWork reports whether a RayJob without checkpoints has just been stopped as a whole, although it had its minimum.
-func (w *workload) losesUnsavedWork() bool {
-	if _, isJob := w.Object.(*rayv1.RayJob); !isJob || w.hasEnded() || len(w.stopped) == 0 {
-		return false
+// countMove counts the pods that capmgr has stopped for nobody. Replicas have no identity, so a service may have one move a day for each.
+func (j *Guarantees) countMove(s *stop) {
+	w := s.victim
+	for range only(s.pods, (*pod).isReady) {
+		w.moves = append(w.moves, s.after.Now)
+		j.money.bill.Moves++
 	}
-	saves := w.GetAnnotations()[v1alpha1.CheckpointIntervalAnnotation]+w.GetAnnotations()[v1alpha1.CheckpointTimeAnnotation] != ""
-	return !saves && !slices.ContainsFunc(w.pods, (*pod).runs) && total(only(w.stopped, (*pod).isReady), gpusOf) >= w.minimum()
+	if hasVersions(w.Object) && len(w.moves) > w.mostPods {
+		j.violated(DoesNoHarm, "a replica moves more than once a day", "the %d replicas of %s were moved %d times in %s",
+			w.mostPods, w.GetName(), len(w.moves), formatDuration(j.since(w.moves[0])))
+	}
 }
 
 // checkProgress objects if GPUs are billed for long for a workload that does not start.

@@ -18,6 +18,7 @@ const (
 
 // place is what a workload that has worked is owed after a loss.
 type place struct {
+	lostAt time.Time
 	// goneAt is when the first lost pods had terminated, but no later than leavesUntil. Later losses do not prolong the place.
 	goneAt, leavesUntil time.Time
 	// had is the number of GPUs that it held.
@@ -34,13 +35,6 @@ type place struct {
 }
 
 func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
-	preempts := func(other *workload) bool {
-		keepsMinimum := w.missing() <= 0 // Elastic workers also give way to work of their own priority.
-		return other.status.Preempts && (keepsMinimum || j.mayPreempt(other, w))
-	}
-	if isByCapmgr && len(w.stopped) > 0 && slices.ContainsFunc(j.workloads, preempts) {
-		w.preemptedAt = j.now.Now
-	}
 	switch {
 	case w.hasEnded():
 		w.place, w.workingSince = nil, time.Time{}
@@ -48,7 +42,11 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 		w.place = nil
 		j.track(&w.workingSince, !w.workingSince.IsZero() || total(only(w.pods, (*pod).isReady), gpusOf) >= w.minimum())
 	case !w.workingSince.IsZero():
-		w.place, w.workingSince = j.placeAfterLoss(w, isByCapmgr), time.Time{}
+		w.place, w.workingSince, w.restarts = j.placeAfterLoss(w, isByCapmgr), time.Time{}, w.restarts+1
+	}
+	// A preemption shows only when its beneficiary starts. A job may also fail just after it has lost an elastic worker to one.
+	if w.place != nil && w.place.lostAt.Sub(w.preemptedAt).Abs() < time.Minute {
+		w.place = nil
 	}
 	p := w.place
 	if p == nil {
@@ -89,19 +87,18 @@ func (w *workload) awaitsMoreThanItHad() bool {
 	return needed > w.place.had || isLastAttempt && w.place.wasOnSpot
 }
 
-// placeAfterLoss returns nil for the victim of a preemption, and for a job that has failed by itself within its first hour.
+// placeAfterLoss returns nil for a job that has failed by itself within its first hour.
 func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 	isSound := func(p *pod) bool { return p.isOnSoundNode() && j.now.byUID[p.UID] != nil }
 	failedByItself := !isByCapmgr && count(w.stopped, isSound) == len(w.stopped) && !slices.ContainsFunc(w.pods, (*pod).runs)
-	failedOfPreemption := failedByItself && !w.preemptedAt.IsZero() && j.since(w.preemptedAt) < time.Minute
-	if isByCapmgr && w.status.IsPreempted || failedOfPreemption || failedByItself && j.since(w.workingSince) < time.Hour {
+	if failedByItself && j.since(w.workingSince) < time.Hour {
 		return nil
 	}
 	var kept *place
 	for _, p := range only(w.stopped, func(p *pod) bool { return p.machine != nil && p.MilliGPU > 0 }) {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
-			kept = &place{goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
+			kept = &place{lostAt: j.now.Now, goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
 			kept.wasOnSpot, kept.leavesUntil = p.isOnSpotUnasked(), j.now.Now.Add(leavingTime)
 		}
 	}
@@ -115,7 +112,7 @@ func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 	if k < 0 || s.workload == w.GetUID() || slices.ContainsFunc(j.limits.losses, isOwnLoss) {
 		return ""
 	}
-	if j.mayPreempt(j.workloads[k], w) {
+	if j.mayStop(j.workloads[k], 0, w, w.missing()) {
 		j.health.obstacleAt = j.now.Now
 		return ""
 	}
@@ -134,16 +131,6 @@ func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 		}
 	}
 	return ""
-}
-
-// mayPreempt knows the priority class train, and takes every other class to be higher and not preemptible.
-func (j *Guarantees) mayPreempt(w, victim *workload) bool {
-	isLow := func(w *workload) bool { return w.priority() == "" || w.priority() == "train" }
-	if w.queue == victim.queue {
-		return isLow(victim) && !isLow(w)
-	}
-	q := j.now.queues[victim.queue]
-	return q == nil || isLow(victim) && q.Spec.Resources.GPU.Quota >= 0 && j.now.gpusIn(q.Name)+victim.missing() > q.Spec.Resources.GPU.Quota
 }
 
 func (v *view) gpusIn(queue string) float64 {

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 // workload is a top owner with what has happened to it.
 type workload struct {
 	metav1.Object
-	queue  string
-	status Status
+	queue, priorityClass string
+	status               Status
 	// pods has its pods, and stopped those that have stopped running since the view before.
 	pods, stopped []*pod
 
@@ -24,7 +25,12 @@ type workload struct {
 	hasStarted bool
 	// workingSince is zero unless its minimum has been ready, and has kept its nodes since.
 	workingSince time.Time
-	// preemptedAt is when capmgr last stopped some of its pods for work that may preempt it.
+	// startedAt is when its newest pod got a node, and restarts counts how often it has lost its minimum.
+	startedAt time.Time
+	restarts  int
+	// owedSince is since when it has waited for GPUs that others borrow.
+	owedSince time.Time
+	// preemptedAt is when capmgr last stopped some of its pods for work that had the right to them.
 	preemptedAt time.Time
 	// place is nil unless it waits for pods that it has lost.
 	place *place
@@ -50,10 +56,14 @@ func (j *Guarantees) updateWorkloads() {
 		w := j.workloadOf(p)
 		if w == nil && !p.isLeaving && p.queue != "" {
 			w = &workload{Object: p.workload, queue: p.queue}
+			w.priorityClass = cmp.Or(w.GetLabels()[v1alpha1.PriorityClassLabel], p.Labels[v1alpha1.PriorityClassLabel], p.Spec.PriorityClassName)
 			j.workloads = append(j.workloads, w)
 		}
 		if w != nil {
 			w.pods, w.hasStarted = append(w.pods, p), w.hasStarted || p.isBound()
+		}
+		if w != nil && p.isNew {
+			w.startedAt = j.now.Now
 		}
 	}
 	for _, p := range j.now.stoppedSince(j.before) {
@@ -107,12 +117,45 @@ func (w *workload) isAtLimit() bool {
 	return w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
 }
 
-func (w *workload) hasEnded() bool {
-	job, isJob := w.Object.(*rayv1.RayJob)
-	return isJob && rayv1.IsJobDeploymentTerminal(job.Status.JobDeploymentStatus)
+// waits reports whether a workload lacks GPUs of its minimum, and is neither over nor suspended for being idle.
+func (w *workload) waits() bool {
+	return w.missing() > 0 && !w.hasEnded() && (w.isRayJob() || slices.ContainsFunc(w.pods, (*pod).waits))
 }
 
-func (w *workload) priority() string { return w.GetLabels()[v1alpha1.PriorityClassLabel] }
+// leastDemand returns the GPUs that a workload needs for its minimum or, if it has that, for one more pod.
+func (w *workload) leastDemand() float64 {
+	if pods := only(w.pods, func(p *pod) bool { return p.MilliGPU > 0 }); len(pods) > 0 && (w.missing() <= 0 || hasVersions(w.Object)) {
+		return gpusOf(pods[0])
+	}
+	return w.missing()
+}
+
+// fullDemand returns the GPUs of each pod that a workload may need in order to start. A RayJob may have to start with all its workers.
+func (w *workload) fullDemand() (sizes []float64) {
+	job, isJob := w.Object.(*rayv1.RayJob)
+	if !isJob || slices.ContainsFunc(w.pods, holdsGPUs) {
+		return sizesOf(only(w.pods, func(p *pod) bool { return p.waits() && p.MilliGPU > 0 }))
+	}
+	for k := range job.Spec.RayClusterSpec.WorkerGroupSpecs {
+		g := &job.Spec.RayClusterSpec.WorkerGroupSpecs[k]
+		each := g.Template.Spec.Containers[0].Resources.Limits[v1alpha1.GPUResource]
+		pods := max(ptr.Deref(g.MinReplicas, 0), ptr.Deref(g.Replicas, 0)) * max(1, g.NumOfHosts)
+		sizes = append(sizes, slices.Repeat([]float64{float64(each.Value())}, int(pods))...)
+	}
+	return sizes
+}
+
+func (w *workload) isRayJob() bool {
+	job, isJob := w.Object.(*rayv1.RayJob)
+	return isJob && job.Spec.RayClusterSpec != nil
+}
+
+func (w *workload) hasEnded() bool { return hasEnded(w.Object) }
+
+func hasEnded(workload metav1.Object) bool {
+	job, isJob := workload.(*rayv1.RayJob)
+	return isJob && rayv1.IsJobDeploymentTerminal(job.Status.JobDeploymentStatus)
+}
 
 func (p *pod) isReady() bool {
 	return p.runs() && slices.ContainsFunc(p.Status.Conditions, func(c corev1.PodCondition) bool {

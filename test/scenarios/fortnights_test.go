@@ -27,7 +27,7 @@ var (
 	fortnightsDir  = flag.String("fortnights.dir", "", "an existing folder for the timeline and the scenario of each fortnight")
 )
 
-// TestFortnights plays drawn fortnights while the judge checks the five guarantees. Changing the generator changes the fortnight of a
+// TestFortnights plays drawn fortnights while the judge checks the six guarantees. Changing the generator changes the fortnight of a
 // seed, so keep the short scenario of a failure as a file.
 func TestFortnights(t *testing.T) {
 	if *fortnightRuns == 0 {

@@ -39,7 +39,10 @@ type plantedFault struct {
 }
 
 func judgeGuarantees(s *scenario, _ []string) (string, error) {
-	s.guarantees = &judge.Guarantees{}
+	s.guarantees = &judge.Guarantees{IsIdle: func(name string) bool {
+		a := s.activityOf(name)
+		return !a.usesGPUs && !a.isSilent
+	}}
 	s.world.Judge = s.guarantees
 	return "", nil
 }
@@ -93,11 +96,7 @@ func (s *scenario) applyJudged(p *plan.Plan) error {
 	}
 	var statuses []judge.Status
 	for _, st := range p.Statuses {
-		nextPodPreempts := st.Reason == plan.Running && strings.Contains(st.Message.String(), string(plan.WaitingForPreemption))
-		statuses = append(statuses, judge.Status{
-			Gang: types.UID(st.Gang.UID), Reason: string(st.Reason),
-			IsPreempted: st.PreemptedFor.String() != "", Preempts: st.Reason == plan.WaitingForPreemption || nextPodPreempts,
-		})
+		statuses = append(statuses, judge.Status{Gang: types.UID(st.Gang.UID), Reason: string(st.Reason)})
 	}
 	s.guarantees.Report(statuses)
 	apply := s.world.Apply

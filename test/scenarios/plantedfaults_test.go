@@ -65,10 +65,11 @@ var plantedFaults = []struct {
 		},
 	},
 	{
-		rule: "a move destroys unsaved work", later: elasticJob, before: "create later\npass 5h",
+		rule: "a stop is needless", later: elasticJob, before: "create later\npass 5h",
 		fault: func(t *testing.T, s *scenario) {
 			s.world.AsCapmgr(func() { play(t, s, strings.Repeat("mishap pod-is-deleted later 0\n", 3)) })
 		},
+		after: "pass 1h",
 	},
 	{
 		rule: "moves raise the bill", cluster: twoReplicas, before: "pass 5h",
@@ -79,8 +80,8 @@ var plantedFaults = []struct {
 		},
 	},
 	{
-		rule: "the cluster does not come to rest", later: waitingPod,
-		before: "create later\npass 1h\ndelete pod/small\nquiet-day", fault: omitSteps[plan.TerminateNode], after: "pass 5h",
+		rule: "a node stays empty", later: waitingPod,
+		before: "create later\npass 1h\ndelete pod/small", fault: omitSteps[plan.TerminateNode], after: "pass 150m",
 	},
 	{
 		rule: "failing starts stay expensive", later: elasticJob,

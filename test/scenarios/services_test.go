@@ -22,6 +22,9 @@ func rollOut(s *scenario, _ []string) (string, error) {
 func install(s *scenario, _ []string) (string, error) {
 	saved := s.world.Stop()
 	saved.InstalledAt = s.world.Now
+	if s.guarantees != nil {
+		s.guarantees.Install(s.world.Now)
+	}
 	s.world.TakeOver(saved)
 	return "", nil
 }

@@ -16,6 +16,7 @@ import (
 func (w *World) visible() judge.Cluster {
 	c := judge.Cluster{
 		Now: w.Now, Config: w.Config, Queues: store.List[*queuev2.Queue](w.Objects), Requests: w.Requests(),
+		Nodes:  store.List[*corev1.Node](w.Objects),
 		Object: func(uid types.UID) metav1.Object { return store.ByUID[store.Object](w.Objects, uid) },
 	}
 	c.Pods = make([]judge.Pod, 0, store.Count[*corev1.Pod](w.Objects))

@@ -1,0 +1,107 @@
+package judge
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// reclaimTime is how long a workload may wait for its quota, apart from minimum runtimes. It covers a wait for cheaper nodes, and then a
+// purchase that fails.
+const reclaimTime = 90 * time.Minute
+
+// checkOwners objects if the workloads that wait in a queue are all within its quota, and could have the GPUs of borrowers. If only some of
+// them could, the others may rightly go first.
+func (j *Guarantees) checkOwners() {
+	waiting := only(j.workloads, (*workload).waits)
+	for _, w := range j.workloads {
+		isOwed := w.waits() && j.couldReclaim(w) &&
+			!slices.ContainsFunc(waiting, func(other *workload) bool { return other != w && other.queue == w.queue && !j.couldReclaim(other) })
+		j.track(&w.owedSince, isOwed)
+		if j.since(w.owedSince) <= reclaimTime {
+			continue
+		}
+		var protection time.Duration
+		for name := range j.now.queues {
+			protection = max(protection, j.now.minRuntimeOf(name))
+		}
+		if j.since(w.owedSince) > reclaimTime+protection {
+			j.violated(OwnQuota, "an owner waits behind borrowers", "%s has waited for %s within the quota of queue %s, while others borrow GPUs that it could use",
+				w.GetName(), formatDuration(j.since(w.owedSince)), w.queue)
+		}
+	}
+}
+
+// couldReclaim reports whether nothing but borrowed GPUs keeps a workload from starting.
+func (j *Guarantees) couldReclaim(w *workload) bool {
+	v, needed := j.now, w.fullDemand()
+	path := v.path(w.queue)
+	isHindered := len(path) == 0 || w.stalled > 0 || j.mayLackBudget(w) || j.health.hasSlip || j.hasNodesOnTheWay(w)
+	if isHindered || !v.quotasCover(path[:1], total(needed, identity)) {
+		return false
+	}
+	victims := j.borrowersFor(w, total(needed, identity))
+	if len(victims) == 0 {
+		return false
+	}
+	exceeds := func(q *queuev2.Queue) bool {
+		freed := total(only(victims, func(p *pod) bool { return v.isIn(p.queue, q.Name) }), gpusOf)
+		return v.gpusIn(q.Name)-freed+total(needed, identity) > gpuLimitOf(q)
+	}
+	return !slices.ContainsFunc(path, exceeds) && fitInto(j.roomFor(w, victims), needed)
+}
+
+func identity(x float64) float64 { return x }
+
+// borrowersFor returns the pods of the jobs that a workload may certainly stop, one after the other, for its quota.
+func (j *Guarantees) borrowersFor(w *workload, needed float64) (victims []*pod) {
+	v := j.now
+	jobs := only(j.workloads, func(other *workload) bool {
+		return other.isRayJob() && !other.workingSince.IsZero() && j.isPreemptible(other)
+	})
+	slices.SortStableFunc(jobs, func(a, b *workload) int { return cmp.Compare(a.minimum(), b.minimum()) })
+	for _, job := range jobs {
+		mine, theirs := v.branch(w.queue, job.queue), v.branch(job.queue, w.queue)
+		if len(theirs) == 0 || !v.quotasCover(mine, needed) {
+			continue
+		}
+		rival := theirs[len(theirs)-1]
+		if v.borrowedBy(rival) > total(only(victims, func(p *pod) bool { return v.isIn(p.queue, rival.Name) }), gpusOf) {
+			victims = append(victims, only(job.pods, func(p *pod) bool { return p.runs() && holdsGPUs(p) })...)
+		}
+	}
+	return victims
+}
+
+// roomFor returns the GPUs that a workload could use on each node once some pods are gone. It leaves out Spot nodes, which it may avoid, and
+// all bought nodes unless its queue could pay for it on the dearest of them.
+func (j *Guarantees) roomFor(w *workload, gone []*pod) map[string]float64 {
+	v, room := j.now, map[string]float64{}
+	needed := total(w.fullDemand(), identity)
+	for _, n := range v.Nodes {
+		k := slices.IndexFunc(v.machines, func(m *machine) bool { return m.Node != nil && m.Node.Name == n.Name })
+		if !(Instance{Node: n}).isUsable() || k >= 0 && !j.mayUse(w, v.machines[k], needed) {
+			continue
+		}
+		room[n.Name] = gpusOfNode(n) - total(only(v.podsOn(n.Name), func(p *pod) bool { return p.runs() && !slices.Contains(gone, p) }), gpusOf)
+	}
+	return room
+}
+
+func (j *Guarantees) mayUse(w *workload, m *machine, gpus float64) bool {
+	needed := charge{group: m.group, share: math.Ceil(gpus / float64(max(1, m.group.GPUs)))}
+	return !m.group.IsSpot && !m.IsOutdated && !slices.ContainsFunc(j.now.limitsOf(w.queue), func(l limit) bool {
+		return l.sum(j.limits.charges(l.queue, nil, nil))+l.measure(needed) > l.most
+	})
+}
+
+func gpusOfNode(n *corev1.Node) float64 {
+	gpus := n.Status.Allocatable[v1alpha1.GPUResource]
+	return float64(gpus.Value())
+}

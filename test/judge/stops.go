@@ -1,0 +1,154 @@
+package judge
+
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
+)
+
+// Nobody can see for whom capmgr stops pods. The judge therefore notes who would have had the right, and then watches who gets the GPUs.
+
+const (
+	// handoverTime is enough for a workload to get the GPUs of its victims, and handoverWithBoot if it also has to exchange their nodes.
+	handoverTime     = 5 * time.Minute
+	handoverWithBoot = 30 * time.Minute
+)
+
+// stop has the pods with GPUs that capmgr has taken from a working workload by its own choice.
+type stop struct {
+	victim *workload
+	pods   []*pod
+	// isWhole is true if the victim has kept no pod.
+	isWhole bool
+	// lostTime is the work that it has to repeat in that case.
+	lostTime time.Duration
+	// before and after are the views around the stop.
+	before, after *view
+	// preemptors and movers have the workloads that had the right to stop the victim, and to move it.
+	preemptors, movers []*workload
+	// awaited has the preemptors that lacked their minimum.
+	awaited []*workload
+	// started has the pods with GPUs that each workload has started since.
+	started map[*workload][]*pod
+	// others has the work that could have been stopped instead.
+	others []candidate
+}
+
+func holdsGPUs(p *pod) bool { return p.isBound() && p.MilliGPU > 0 }
+
+// noteStops begins to watch the stops that have just happened.
+func (j *Guarantees) noteStops() {
+	for _, w := range j.workloads {
+		pods := only(w.stopped, holdsGPUs)
+		if len(pods) == 0 || w.hasEnded() || w.workingSince.IsZero() || j.hasToStop(w) {
+			continue
+		}
+		isWhole := !slices.ContainsFunc(w.pods, (*pod).runs)
+		s := &stop{victim: w, pods: pods, isWhole: isWhole, before: j.before, after: j.now, started: map[*workload][]*pod{}}
+		lost := total(only(j.now.stoppedSince(j.before), func(p *pod) bool { return p.queue == w.queue && !hasEnded(p.workload) }), gpusOf)
+		for _, other := range j.workloads {
+			needed := other.leastDemand()
+			if j.mayStop(other, needed, w, lost) {
+				s.preemptors = append(s.preemptors, other)
+			}
+			if j.mayMove(other, needed, w, lost) {
+				s.movers = append(s.movers, other)
+			}
+		}
+		s.awaited, s.others, s.lostTime = only(s.preemptors, (*workload).waits), j.candidatesBeside(w), w.lostTimeAt(j.now.Now)
+		j.stops = append(j.stops, s)
+	}
+}
+
+// hasToStop reports whether a workload has been stopped because its nodes are going, or by a policy that somebody has chosen.
+func (j *Guarantees) hasToStop(w *workload) bool {
+	return slices.ContainsFunc(w.stopped, func(p *pod) bool { return !p.isOnSoundNode() }) || j.isIdle(w) && j.now.hasIdlePolicy(w.queue)
+}
+
+// isRenewal reports whether the victim was on a node that it had better leave.
+func (s *stop) isRenewal() bool {
+	return slices.ContainsFunc(s.pods, func(p *pod) bool {
+		return p.machine != nil && (p.machine.IsOutdated || hasVersions(p.workload) && p.isOnSpotUnasked())
+	})
+}
+
+// followStops notes who has just started, and judges the stops whose outcome is known.
+func (j *Guarantees) followStops(steps []*step) {
+	j.stops = slices.DeleteFunc(j.stops, func(s *stop) bool {
+		for _, step := range steps {
+			if pods := only(step.pods, holdsGPUs); len(pods) > 0 && j.workloadOf(pods[0]) != nil {
+				w := j.workloadOf(pods[0])
+				s.started[w] = append(s.started[w], pods...)
+			}
+		}
+		if len(s.startedBy(s.preemptors)) > 0 {
+			s.victim.preemptedAt = s.after.Now
+		}
+		age := j.since(s.after.Now)
+		isOver := age >= handoverWithBoot || age >= handoverTime && s.isBack()
+		if isOver {
+			j.judgeStop(s)
+		}
+		return isOver
+	})
+}
+
+func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
+	for _, w := range workloads {
+		pods = append(pods, s.started[w]...)
+	}
+	return pods
+}
+
+// isBack reports whether the victim has started again.
+func (s *stop) isBack() bool { return len(s.started[s.victim]) > 0 }
+
+func (s *stop) isOnItsNodes(p *pod) bool {
+	return slices.ContainsFunc(s.pods, func(stopped *pod) bool { return stopped.Spec.NodeName == p.Spec.NodeName })
+}
+
+func (j *Guarantees) judgeStop(s *stop) {
+	isMovedAside := s.isBack() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
+	hasBeenUnlucky := func(w *workload) bool {
+		return w.Object == nil || w.hasEnded() || j.health.obstacleAt.After(s.after.Now)
+	}
+	switch {
+	case s.isRenewal() && s.isBack():
+	case len(s.startedBy(s.preemptors)) > 0:
+		j.checkChoice(s, s.preemptors)
+	case isMovedAside:
+		j.checkChoice(s, s.movers)
+	case slices.ContainsFunc(s.awaited, hasBeenUnlucky):
+		s.victim.preemptedAt = s.after.Now
+	case s.victim.Object != nil && !s.isRenewal():
+		j.countMove(s)
+		j.checkMove(s)
+	}
+}
+
+// checkMove objects unless a whole workload that was stopped for nobody has gone on elsewhere, from a checkpoint.
+func (j *Guarantees) checkMove(s *stop) {
+	w, when := s.victim, formatDuration(j.since(s.after.Now))
+	if !s.isWhole || hasVersions(w.Object) || w.hasEnded() {
+		return
+	}
+	switch {
+	case s.isBack() && !slices.ContainsFunc(s.started[w], func(p *pod) bool { return !s.isOnItsNodes(p) }):
+		j.violated(OwnQuota, "a stop is needless", "%s is back on its nodes after %s, and no work with a right to them has started", w.GetName(), when)
+	case !s.isBack() && !j.health.obstacleAt.After(s.after.Now):
+		j.violated(OwnQuota, "work is stopped without a right", "%s was stopped %s ago, and no work with a right to its GPUs has started", w.GetName(), when)
+	case w.isRayJob() && w.checkpointInterval() == 0:
+		j.violated(DoesNoHarm, "a move destroys unsaved work", "capmgr has restarted %s, which declares no checkpoints", w.GetName())
+	}
+}
+
+// checkpointInterval returns how much work a workload loses at most, or 0 if it declares no checkpoints.
+func (w *workload) checkpointInterval() time.Duration {
+	saving, _ := time.ParseDuration(w.GetAnnotations()[v1alpha1.CheckpointTimeAnnotation]) // capmgr ignores invalid values too.
+	interval, _ := time.ParseDuration(w.GetAnnotations()[v1alpha1.CheckpointIntervalAnnotation])
+	if saving > 0 {
+		return saving
+	}
+	return interval
+}
