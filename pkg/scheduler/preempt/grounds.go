@@ -29,9 +29,8 @@ func (c Cluster) GroundOf(v *Victim, g *gang.Info, isMoved bool) snapshot.Ground
 	case team == nil:
 		return snapshot.QueueMissing
 	}
-	// A queue may have gone above its quota only through what this decision has given to it.
 	wasOver := func(q *queue.Queue, r snapshot.Resources) bool {
-		return q != nil && q.Quota.Exceeded(q.Allocated.Add(q.Leaving), r) != snapshot.NumDimensions
+		return q != nil && q.Quota.Exceeded(q.Occupied, r) != snapshot.NumDimensions
 	}
 	_, branch := queue.Branches(c.Queues.Of(g.Queue), team)
 	switch gpus := snapshot.GPU.Only(v.Gang.Allocated); {

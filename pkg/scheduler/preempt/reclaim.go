@@ -10,11 +10,6 @@ import (
 
 // mayReclaim reports whether the shares of the queues allow the preemptor to evict a victim of another queue.
 func (s *search) mayReclaim(v *Victim, c contest) bool {
-	// A gang is not stopped for the sake of its own elastic pods that have yet to start. It can lose those instead.
-	if v.Whole && s.Grown != nil && !s.Grown(v.Gang).IsZero() {
-		defer s.Journal.Rollback(s.Journal.Checkpoint())
-		s.Queues.Use(v.Gang, s.Grown(v.Gang).Times(-1), snapshot.Resources{})
-	}
 	if !hasGPUs(v.Gang) {
 		c.MilliGPU = 0
 		if c.isOnGPUNode && s.blocksGuaranteedGPUs(v, c.Resources) {
@@ -60,7 +55,7 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 	case theirs == nil:
 	case v.Request.MilliGPU > 0 && s.WouldLoseTo(s.Gang, s.Request, theirs):
 		return false
-	case s.round == onlyBorrowers && !borrows(theirs, contested):
+	case s.round == onlyBorrowers && !s.exceeds(theirs, contested, theirs.Quota):
 		s.hasSparedSome = true
 		return false
 	}
@@ -78,12 +73,12 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	switch {
 	case s.Queues.ByName[name] == nil:
 		return fair || s.own.Guarantees(s.Request, own.Parent)
-	case quota && exceeds(other, contested, other.Quota):
+	case quota && s.exceeds(other, contested, other.Quota):
 		return true
-	case exceeds(other, snapshot.GPU.Only(contested), other.Quota) && s.own.Guarantees(s.Request, own.Parent):
+	case s.exceeds(other, snapshot.GPU.Only(contested), other.Quota) && s.own.Guarantees(s.Request, own.Parent):
 		return true
 	}
-	return fair && exceeds(other, contested, snapshot.ResourceLimit(other.Keeps)) && !s.hasNewLimit(name, contested)
+	return fair && s.exceeds(other, contested, snapshot.ResourceLimit(other.Keeps)) && !s.hasNewLimit(name, contested)
 }
 
 // WouldLoseTo reports whether the GPU quota of another queue would let its gangs evict a preemptor in turn. They then do not give way
@@ -143,13 +138,7 @@ func (s *search) rights() (n int) {
 	return n
 }
 
-// exceeds reports whether a queue uses more than the given amount of any contested resource.
-func exceeds(q *queue.Queue, contested snapshot.Resources, amount snapshot.ResourceLimit) bool {
-	return amount.Exceeded(q.Allocated, contested) != snapshot.NumDimensions
-}
-
-// borrows reports whether the work that runs in a queue exceeds its quota of any contested resource. Capacity that is only held for the
-// queue does not count, because its running work should not be the first to go for the sake of work that has not started.
-func borrows(q *queue.Queue, contested snapshot.Resources) bool {
-	return q.Quota.Exceeded(q.Occupied.Sub(q.Leaving), contested) != snapshot.NumDimensions
+// exceeds reports whether the work of a queue uses more than the given amount of any contested resource.
+func (s *search) exceeds(q *queue.Queue, contested snapshot.Resources, amount snapshot.ResourceLimit) bool {
+	return amount.Exceeded(q.Working(), contested) != snapshot.NumDimensions
 }

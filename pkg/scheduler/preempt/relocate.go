@@ -30,7 +30,7 @@ func (s *search) mayRelocate(v *Victim) bool {
 	if !canMove || !s.ranFor(v, max(minAge, own.MinRuntime)) {
 		return false
 	}
-	return s.own.Guarantees(s.Request, nil) || exceeds(own, v.Request, own.Quota)
+	return s.own.Guarantees(s.Request, nil) || s.exceeds(own, v.Request, own.Quota)
 }
 
 // startsOver reports whether a victim is known to repeat all of its work after a move. That is an eviction in all but name.

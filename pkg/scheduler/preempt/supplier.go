@@ -96,7 +96,12 @@ func (*search) Prospects() []placement.Prospect { return nil }
 
 // Cost implements placement.Supplier. A victim counts together with the work that it would evict in turn.
 func (s supplier) Cost() []int64 {
-	all := noCost
+	all, taken := noCost, map[string]snapshot.Resources{}
+	for _, v := range s.victims {
+		if !s.moves() && !v.Gang.IsAbandoned() {
+			taken[v.Gang.Queue] = taken[v.Gang.Queue].Add(v.Request)
+		}
+	}
 	for _, v := range s.victims {
 		if v.IsUnused() != s.ofUnused {
 			continue
@@ -105,7 +110,7 @@ func (s supplier) Cost() []int64 {
 		if v.IsUnused() {
 			continue
 		}
-		if s.isWithinQuota(v, s.Queues.Of(v.Gang.Queue)) {
+		if s.isWithinQuota(v, s.Queues.Of(v.Gang.Queue), taken[v.Gang.Queue]) {
 			all[withinQuota]++
 		}
 		if !s.moves() && len(s.victims) <= maxRearranged && s.index.outranksAny(v.Gang) {
@@ -117,8 +122,8 @@ func (s supplier) Cost() []int64 {
 	return all[:]
 }
 
-// isWithinQuota reports whether the quota of its own team covered a victim when the decision began.
-func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
+// isWithinQuota reports whether the quota of its own team covered a victim before the search took some resources from that team.
+func (s *search) isWithinQuota(v *Victim, team *queue.Queue, taken snapshot.Resources) bool {
 	if team == s.own {
 		return s.reclaimsFirst
 	}
@@ -126,7 +131,7 @@ func (s *search) isWithinQuota(v *Victim, team *queue.Queue) bool {
 		return false
 	}
 	resource := v.Gang.Allocated.Dominant()
-	return resource.Of(team.Occupied) <= team.Quota.Of(resource)
+	return resource.Of(team.Working().Add(taken)) <= team.Quota.Of(resource)
 }
 
 // suffices reports whether a pod has enough capacity on a node when some victims have gone. A node that the search does not accept

@@ -64,6 +64,8 @@ type Queue struct {
 	// Occupied is the sum of Allocated and Leaving when the decision began. It leaves out the capacity that the decision gives to the queue.
 	Occupied snapshot.Resources
 
+	// Finished is the part of Allocated that workloads have left behind when they ended.
+	Finished snapshot.Resources
 	// Terminating is used by pods that have been deleted.
 	Terminating snapshot.Resources
 	// Lingering is used by deleted pods that terminate so slowly that they are not worth waiting for.
@@ -142,6 +144,10 @@ func (q *Queue) Misconfigured() *Queue {
 	return q
 }
 
+// Working returns what the queue's running work uses, apart from the victims so far. It leaves out finished workloads, and the capacity that
+// the decision has given to the queue. Neither is a reason to stop work that runs.
+func (q *Queue) Working() snapshot.Resources { return q.Occupied.Sub(q.Leaving).Sub(q.Finished) }
+
 // WithDescendants returns the queue and all queues below it.
 func (q *Queue) WithDescendants() []*Queue {
 	all := []*Queue{q}
@@ -182,6 +188,9 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 		q.Leaving = q.Leaving.Add(g.Leaving.Times(sign))
 		q.Terminating = q.Terminating.Add(g.Terminating.Times(sign))
 		q.Lingering = q.Lingering.Add(g.Lingering.Times(sign))
+		if g.IsAbandoned() {
+			q.Finished = q.Finished.Add(g.Allocated.Times(sign))
+		}
 		if g.NonPreemptible {
 			q.NonPreemptible = q.NonPreemptible.Add(g.Allocated.Times(sign))
 			q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(g.Leaving.Times(sign))
@@ -213,6 +222,9 @@ func (t *Tree) Use(g *gang.Info, allocated, leaving snapshot.Resources) {
 			q.Allocated = q.Allocated.Add(allocated.Times(sign))
 			q.Leaving = q.Leaving.Add(leaving.Times(sign))
 			q.stale = true
+			if g.IsAbandoned() {
+				q.Finished = q.Finished.Sub(leaving.Times(sign))
+			}
 			if g.NonPreemptible {
 				q.NonPreemptible = q.NonPreemptible.Add(allocated.Times(sign))
 				q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(leaving.Times(sign))
