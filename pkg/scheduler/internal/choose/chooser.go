@@ -42,7 +42,6 @@ func New(d *decision.Decision, ru *rules.Rules) *Chooser {
 		room:          map[*gang.Info][]*placement.Node{},
 	}
 	nf := &NodeFilter{Decision: d, rules: ru, promises: pr, wishes: wishes{finder: fi}}
-	d.Queues.Fits = fi.FitsNow
 	if d.Nodes.HasSpot() {
 		nf.Shunned, d.Nodes.Shuns = map[*snapshot.Pod]shunned{}, nf.shuns
 	}

@@ -26,8 +26,11 @@ type Turns struct {
 
 	// retries has the items that ask the autoscaler again after a timeout, once all others have had their turn.
 	retries []*queue.Item
-	// holders has the running gangs whose claims have given them capacity that they can do without.
+	// holders has the gangs that have got capacity ahead of others, and would lose no work without it.
 	holders []*facts.Outcome
+	// ownersWaitBehind is true once an item has been put back. The items behind it may then have their turns after borrowers of other
+	// queues, so everybody who starts from then on is a holder.
+	ownersWaitBehind bool
 	// Skipped has the gangs that were skipped because an equal gang could not be scheduled.
 	Skipped []Equivalents
 	// opportunistic has the units beyond the desired replicas, which are scheduled last.
@@ -62,7 +65,7 @@ func (tu *Turns) scheduleQueues(comesLast func(*facts.Result) bool) {
 
 // takeTurn schedules an item that has no capacity yet.
 func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) {
-	checkpoint := tu.Journal.Checkpoint()
+	checkpoint, isEarly := tu.Journal.Checkpoint(), tu.Queues.IsEarly(item)
 	result, holders := tu.scheduleOverHolders(item)
 	// The trial for a wish does not know all that can refuse a purchase, such as a monthly budget.
 	if filter := tu.chooser.Filter; !result.Holds && filter.DropWishes(item) {
@@ -70,6 +73,12 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 		filter.AreWaived = true
 		result, holders = tu.scheduleOverHolders(item)
 		filter.AreWaived = false
+	}
+	if result.Holds && isEarly {
+		tu.Journal.Rollback(checkpoint)
+		tu.Queues.PutBack(item)
+		tu.ownersWaitBehind = true
+		return
 	}
 	if !result.Holds {
 		if part := tu.chooser.RepairPart(item, rules.Simple); part.Holds {
@@ -85,6 +94,9 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 		result.MaxGPUs, result.Protected = tu.chooser.MaxGPUs(), nil
 	}
 	tu.record(item, result)
+	if o := tu.Outcome(item.Gang); tu.ownersWaitBehind && result.Holds && len(o.Running) == 0 {
+		tu.holders = append(tu.holders, o)
+	}
 	for _, h := range holders {
 		tu.reschedule(h)
 	}

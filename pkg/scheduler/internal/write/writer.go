@@ -89,7 +89,7 @@ func (wr *Writer) Finish() *plan.Plan {
 	wr.noteBorrowers()
 	wr.writeStatuses()
 	wr.Plan.Evaluated, wr.Plan.CutShort = wr.Nodes.Evaluated, wr.Nodes.CutShort
-	wr.Queues.Fits, wr.Nodes.Shuns = nil, nil // These functions would keep the whole decision in memory.
+	wr.Nodes.Shuns = nil // This function would keep the whole decision in memory.
 	return wr.Plan
 }
 
