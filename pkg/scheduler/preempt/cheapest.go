@@ -59,7 +59,7 @@ func (s *search) cheapestQueue(chosen func(*queueVictims) bool) (cheapest *queue
 	return cheapest, least
 }
 
-// boundOf returns what a candidate costs the preemptor if it breaks no budget. Sorting its queue has already filled in the lost work.
+// boundOf returns what a candidate costs the preemptor at least. Sorting its queue has already filled in the lost work.
 func (s *search) boundOf(v *Victim, q *queueVictims) cost {
 	c := v.cost
 	c[priority] = s.priorityOf(v, q)

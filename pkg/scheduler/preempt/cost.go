@@ -18,7 +18,9 @@ const (
 	withinQuota          // This counts the victims whose own team borrows nothing.
 	state                // This is finished, released or active.
 	priority             // See search.priorityOf.
-	harm                 // This is shrinks, stops, lastResort, outage or fails.
+	damage               // This is 0, outage or fails.
+	belowQuota           // See search.queuesBelowQuota.
+	harm                 // This is shrinks, stops or lastResort.
 	activity             // This is runsNothing, usesNoGPU or works.
 	queuePriority
 	gpuWork // This and cpuWork are the time lost in seconds, multiplied by the victim's request.
@@ -39,9 +41,13 @@ const (
 const (
 	shrinks = iota
 	stops
-	lastResort // The gang has reached maxRestarts, or would be non-preemptible if its queue had a quota.
-	outage     // A service stops answering.
-	fails      // A RayJob fails for good.
+	lastResort // The gang would be non-preemptible if its queue had a quota.
+)
+
+// These are the values of the term damage.
+const (
+	outage = iota + 1 // A service stops answering.
+	fails             // A RayJob fails for good.
 )
 
 // These are the values of the term activity.
@@ -78,13 +84,12 @@ func ranksOf(v *Victim) cost {
 		c[restarts] = int64(v.Pods[0].RayWork.EarlierLosses)
 	}
 	isUnsafeGuess := !g.AllowsGuesses() && c[activity] != runsNothing
-	wasRestartedOften := g.Restarts >= maxRestarts && c[activity] != runsNothing
 	switch {
 	case g.IsAbandoned(), g.GivesWay():
 		c[state], c[priority] = finished, math.MinInt64
 	case (v.stopsProgram() || isUnsafeGuess) && g.FailsIfStopped():
-		c[harm] = fails
-	case v.stopsProgram() && (g.LacksQuota || wasRestartedOften):
+		c[damage] = fails
+	case v.stopsProgram() && g.LacksQuota:
 		c[harm] = lastResort
 	}
 	return c
@@ -105,14 +110,10 @@ func activityOf(v *Victim) int64 {
 	return works
 }
 
-// restartPenalty is added to the loss of a gang for each of its earlier restarts when victims are compared. Otherwise, the same gang would
-// be evicted again and again, because each restart makes it the youngest.
-const restartPenalty = 24 * time.Hour
-
 // setWork fills in the work that a victim loses at some time. Victims that lose no time count with one second, so that the smaller one
 // goes first.
 func (c *cost) setWork(v *Victim, now time.Time) {
-	lost := v.timeLostAt(now) + time.Duration(c[restarts])*restartPenalty
+	lost := v.timeLostAt(now) + v.hardship
 	seconds := max(1, int64(lost/time.Second))
 	c[gpuWork], c[cpuWork] = seconds*v.AtStake.MilliGPU, seconds*v.AtStake.MilliCPU
 }
@@ -122,8 +123,43 @@ func (s *search) costOf(v *Victim) cost {
 	c := v.cost
 	c.setWork(v, s.Now)
 	c[priority] = s.priorityOf(v, s.index.byQueue[v.Gang.Queue])
+	if s.index.IsEvicted(v.Pods[0]) {
+		c[belowQuota] = s.queuesBelowQuota(v, 0)
+	} else {
+		c[belowQuota] = s.queuesBelowQuota(v, v.Request.MilliGPU)
+	}
 	if !s.keepsBudgets && s.index.breaksBudget(v) {
 		c[brokenBudgets] = 1
+	}
+	return c
+}
+
+// queuesBelowQuota counts the queues of a victim that are left with less than their GPU quota once they have lost some more thousandths of
+// GPUs. Only the queues count that compete with the preemptor's, and a move takes nothing from them.
+func (s *search) queuesBelowQuota(v *Victim, more int64) (n int64) {
+	if v.Request.MilliGPU == 0 || v.IsUnused() || s.moves() {
+		return 0
+	}
+	for q := s.Queues.ByName[v.Gang.Queue]; q != nil && !s.own.IsBelow(q); q = q.Parent {
+		if q.Working().MilliGPU-more < q.Quota.Of(snapshot.GPU) {
+			n++
+		}
+	}
+	return n
+}
+
+// costOfSet returns what some victims cost together. None of them may have been charged.
+func (s *search) costOfSet(victims []*Victim) cost {
+	c := noCost
+	for k, v := range victims {
+		var together int64
+		for _, earlier := range victims[:k+1] {
+			if earlier.Gang.Queue == v.Gang.Queue && !earlier.Gang.IsAbandoned() {
+				together += earlier.Request.MilliGPU
+			}
+		}
+		c.add(s.costOf(v))
+		c[belowQuota] = max(c[belowQuota], s.queuesBelowQuota(v, together))
 	}
 	return c
 }

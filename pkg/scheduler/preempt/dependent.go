@@ -21,7 +21,7 @@ func (v *Victim) unit() (name string) {
 
 // compareTies puts the replicas first whose loss reaches furthest, and keeps each unit together.
 func compareTies(a, b *Victim) int {
-	return cmp.Or(cmp.Compare(b.cost[harm], a.cost[harm]), cmp.Compare(b.unit(), a.unit()))
+	return cmp.Or(cmp.Compare(b.cost[damage], a.cost[damage]), cmp.Compare(b.cost[harm], a.cost[harm]), cmp.Compare(b.unit(), a.unit()))
 }
 
 // joinDependent makes one victim of the elastic replicas that depend on each other. It leaves out the fragile workers of a RayJob, which

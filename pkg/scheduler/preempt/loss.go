@@ -1,6 +1,7 @@
 package preempt
 
 import (
+	"cmp"
 	"math"
 	"time"
 
@@ -45,6 +46,29 @@ func lossOf(v *Victim) (l loss) {
 	return l
 }
 
+const (
+	// Each earlier restart adds at least minRestartHardship and at most maxRestartHardship to the loss of a victim.
+	minRestartHardship = time.Hour
+	maxRestartHardship = 24 * time.Hour
+	// endHardship is added for work that would not come back. It is less than resubmissionTime, because no GPU repeats that time.
+	endHardship = 4 * time.Hour
+)
+
+// hardshipOf returns what is added to the lost time of a victim when it is compared with others. It is no rank, because a small job
+// would then be spared at the expense of a training of days.
+//
+// A restart makes a gang the youngest, so it would be evicted again and again. Each restart therefore counts as twice the time by which the
+// gang has been delayed so far, which puts it behind its equals.
+func hardshipOf(v *Victim) time.Duration {
+	g := v.Gang
+	delay := max(0, cmp.Or(v.Started, g.Created).Sub(g.Created))
+	hardship := time.Duration(v.cost[restarts]) * min(minRestartHardship+2*min(delay, maxRestartHardship), maxRestartHardship)
+	if v.losesWork() && g.End == nil && !g.Serves() && !v.comesBack() {
+		hardship += endHardship
+	}
+	return hardship
+}
+
 // progressAt returns the progress that an eviction at some time destroys.
 func (l *loss) progressAt(t time.Time) time.Duration {
 	if l.since.IsZero() {
@@ -68,7 +92,7 @@ func (v *Victim) timeLostAt(t time.Time) time.Duration {
 
 // TimeLost returns how much later a victim ends because of its eviction, apart from its wait for capacity. If the victim may not come back
 // by itself, that includes the time until somebody submits it again. This part is a reason to buy nodes instead, but it does not count
-// against other victims or for a fair share, because teams could then keep capacity by forbidding restarts.
+// for a fair share, because teams could then keep capacity by forbidding restarts.
 func (c Cluster) TimeLost(v *Victim) time.Duration {
 	if v.IsUnused() || c.comesBack(v) {
 		return v.timeLostAt(c.Now) + v.outagePenalty()

@@ -1,6 +1,7 @@
 package preempt
 
 import (
+	"math"
 	"slices"
 	"time"
 
@@ -31,6 +32,9 @@ type Cluster struct {
 	MayTakeOver func(g *gang.Info, pods, victim []*snapshot.Pod) bool
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
+
+	// WaitsUntil is zero unless the search only tries out what would happen once the minimum runtimes up to this time have ended.
+	WaitsUntil time.Time
 
 	looksAhead bool // Now is in the future, and the search only tries out what would happen then.
 }
@@ -86,6 +90,7 @@ type search struct {
 
 	victims    []*Victim
 	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
+	tooYoung   *Protection // This is for the first victim that a minimum runtime protects.
 	spent      wait        // The victims so far require this wait.
 	hasRegrets bool        // Other victims might have led further.
 	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
@@ -147,12 +152,15 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	if probe := c.newSearch(p); !probe.mayEvictAny() { // Most searches end here, without an allocation.
 		return nil, nil, nil
 	}
-	s := new(c.newSearch(p))
-	s.keepsBudgets = true
-	ok, err := s.run()
-	if !ok && err == nil && s.mayBreakBudgets { // A budget is broken only if there is no other way.
-		*s = c.newSearch(p)
-		ok, err = s.run()
+	checkpoint := c.Journal.Checkpoint()
+	s, ok, err := c.findVictims(p)
+	if ok && err == nil && s.mayKeepQuotaLater() {
+		now, young := s.totalCost(), s.tooYoung
+		c.Journal.Rollback(checkpoint)
+		if c.keepsQuotaLater(p, &now) {
+			return nil, young, nil
+		}
+		s, ok, err = c.findVictims(p)
 	}
 	switch {
 	case !ok:
@@ -162,6 +170,34 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	}
 	return s.victims, s.protected, nil
 }
+
+// findVictims runs a search, and reports whether it has placed the preemptor's pods. It breaks a budget only if there is no other way.
+func (c Cluster) findVictims(p Preemptor) (s *search, ok bool, err error) {
+	s = new(c.newSearch(p))
+	s.keepsBudgets = true
+	if ok, err = s.run(); !ok && err == nil && s.mayBreakBudgets {
+		*s = c.newSearch(p)
+		ok, err = s.run()
+	}
+	return s, ok, err
+}
+
+// mayKeepQuotaLater reports whether a search has taken a queue below its quota, and has passed over a victim for its minimum runtime.
+func (s *search) mayKeepQuotaLater() bool {
+	return s.tooYoung != nil && slices.ContainsFunc(s.victims, func(v *Victim) bool { return s.queuesBelowQuota(v, 0) > 0 })
+}
+
+// keepsQuotaLater reports whether the preemptor could take less of a quota than at some cost, once all minimum runtimes have ended. It then
+// has to wait for that. The minimum runtime of a small borrower would otherwise have a training within the quota stopped in its place.
+func (c Cluster) keepsQuotaLater(p Preemptor, now *cost) bool {
+	defer c.Journal.Rollback(c.Journal.Checkpoint())
+	c.WaitsUntil = c.Now.Add(math.MaxInt64)
+	s, ok, _ := c.findVictims(p) // An error will be reported when that time has come.
+	later := s.totalCost()
+	return ok && later[belowQuota] < now[belowQuota] && slices.Compare(later[:belowQuota], now[:belowQuota]) <= 0
+}
+
+func (s *search) totalCost() cost { return cost(supplier{search: s}.Cost()) }
 
 // run reports whether the preemptor's pods can be placed. It keeps its changes only if that takes victims.
 func (s *search) run() (ok bool, err error) {

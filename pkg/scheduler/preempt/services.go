@@ -15,7 +15,7 @@ import (
 const outageTime = time.Hour
 
 func (v *Victim) setOutage() {
-	v.isOutage, v.cost[harm] = true, max(v.cost[harm], outage)
+	v.isOutage, v.cost[damage] = true, max(v.cost[damage], outage)
 }
 
 func (v *Victim) causesOutage() bool { return v.isOutage && !v.IsUnused() }

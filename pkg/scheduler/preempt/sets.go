@@ -190,9 +190,8 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 			s.charge(v)
 		}
 	}
-	for _, v := range set.victims {
-		set.cost.add(s.costOf(v))
-	}
+	s.Journal.Rollback(checkpoint)
+	set.cost = s.costOfSet(set.victims)
 	return set, inTheWay
 }
 

@@ -42,13 +42,38 @@ func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) b
 				}
 				return err == nil, err
 			}
-			// In the last round, a later option may come from a team that was above its quota before this search began.
-			if !yield(placement.Option{Apply: evict, MayCostMore: s.round == allTeams}) {
+			if !yield(placement.Option{Apply: evict, MayCostMore: s.mayCostMore(victims)}) {
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// mayCostMore reports whether other victims may be better for the whole preemptor than those which are best for its next pod.
+func (s *search) mayCostMore(victims []*Victim) bool {
+	// In the last round, a later option may come from a team that was above its quota before this search began.
+	if s.round == allTeams {
+		return true
+	}
+	if len(s.Pods) == 1 || len(s.Pods) > maxRearranged || len(victims) == 0 {
+		return false
+	}
+	return s.costOfSet(victims)[belowQuota] > 0 || s.hasLargerAlternative(victims[0])
+}
+
+// hasLargerAlternative reports whether a victim that serves several of the preemptor's pods may cost less than one like v for each. It
+// looks only at the next few victims of the same queue.
+func (s *search) hasLargerAlternative(v *Victim) bool {
+	if v.Request.MilliGPU == 0 || v.IsUnused() {
+		return false
+	}
+	next, each := s.candidates(s.index.byQueue[v.Gang.Queue]), s.costOf(v)[gpuWork]/v.Request.MilliGPU
+	return slices.ContainsFunc(next[:min(len(next), maxRearranged)], func(o *Victim) bool {
+		useful := min(o.Request.MilliGPU, s.Request.MilliGPU)
+		hasEqualRanks := slices.Equal(o.cost[:gpuWork], v.cost[:gpuWork])
+		return hasEqualRanks && useful > v.Request.MilliGPU && o.cost[gpuWork]/useful < each
+	})
 }
 
 // needyPod is a pod that needs room within the domains that a placement has chosen.

@@ -25,11 +25,12 @@ type Victim struct {
 	nodes   []string
 
 	loss      loss
-	cost      cost // This orders the victims of a queue. A preemptor has to ask search.costOf.
-	isFragile bool // A Ray program ends without these pods.
-	isOutage  bool // These are the last replicas of a service.
-	isBlocked bool // See ReleaseBlocked.
-	hasBudget bool // A PodDisruptionBudget selects one of the pods.
+	hardship  time.Duration // See hardshipOf.
+	cost      cost          // This orders the victims of a queue. A preemptor has to ask search.costOf.
+	isFragile bool          // A Ray program ends without these pods.
+	isOutage  bool          // These are the last replicas of a service.
+	isBlocked bool          // See ReleaseBlocked.
+	hasBudget bool          // A PodDisruptionBudget selects one of the pods.
 
 	ordinary *Victim // See withoutIdlePolicy.
 }
@@ -92,7 +93,7 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 	}
 	v.AtStake, v.isFragile = v.Request, slices.ContainsFunc(pods, (*snapshot.Pod).IsFragile)
 	v.cost = ranksOf(v)
-	v.loss = lossOf(v)
+	v.loss, v.hardship = lossOf(v), hardshipOf(v)
 	if whole && isServingCluster(g) {
 		v.setOutage()
 	}
