@@ -110,7 +110,7 @@ func (pc *Pricer) UnsharedNodesCostLess(item *queue.Item, dollars float64) bool 
 func (pc *Pricer) evictionMaySave(c *comparison, w rules.Way, refusal *facts.Result) bool {
 	switch {
 	case c.best.Reason != plan.WaitingForNodes: // A search for victims has found the cheapest ones, unless they had to fit elsewhere.
-		return pc.rules.IsUrgent(c.item.Gang) && c.best.Relocated && w.Gentle == c.way.Gentle
+		return c.best.Relocated && w.Gentle == c.way.Gentle
 	case w.UpTo != placement.Terminating: // The item waits for a boot either way.
 		return c.best.LaterVictims == nil && pc.anyWorkIsStranded()
 	case pc.rules.IsUrgent(c.item.Gang):
