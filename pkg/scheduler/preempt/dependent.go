@@ -54,7 +54,7 @@ func joinDependent(g *gang.Info, replicas []*Victim) (victims []*Victim) {
 
 // hasRunForReclaim reports whether the minimum runtime lets the preemptor take a victim of another queue.
 func (s *search) hasRunForReclaim(v *Victim) bool {
-	return !v.stopsProgram() || s.isOwedFragileWorkers(v) || s.ranFor(v, ReclaimMinRuntime(s.own, s.Queues.Of(v.Gang.Queue)))
+	return !v.stopsProgram() || s.isOwedFragileWorkers(v) || s.ranFor(v, reclaimMinRuntime(s.own, s.Queues.Of(v.Gang.Queue)))
 }
 
 // isOwedFragileWorkers reports whether the preemptor's quota would give it a victim's elastic GPUs at once, if they were not fragile. A
@@ -70,7 +70,7 @@ func (s *search) leavesProtectedMinimums() bool {
 	left := s.Nodes.GPUsFreeSoon
 	for _, v := range s.victims {
 		isReclaimedJob := v.Whole && v.isFragile && v.Gang.Queue != s.Gang.Queue
-		if isReclaimedJob && !s.ranFor(v, ReclaimMinRuntime(s.own, s.Queues.Of(v.Gang.Queue))) {
+		if isReclaimedJob && !s.ranFor(v, reclaimMinRuntime(s.own, s.Queues.Of(v.Gang.Queue))) {
 			if left -= v.Gang.Minimum.MilliGPU; left < 0 {
 				return false
 			}

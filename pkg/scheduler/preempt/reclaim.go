@@ -10,7 +10,7 @@ import (
 
 // mayReclaim reports whether the shares of the queues allow the preemptor to evict a victim of another queue.
 func (s *search) mayReclaim(v *Victim, c contest) bool {
-	if !hasGPUs(v.Gang) {
+	if !hasGPUs(v.Gang) && v.Request.MilliGPU == 0 {
 		c.MilliGPU = 0
 		if c.isOnGPUNode && s.blocksGuaranteedGPUs(v, c.Resources) {
 			return true
@@ -53,7 +53,7 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 	}
 	switch theirs := s.Queues.ByName[v.Gang.Queue]; {
 	case theirs == nil:
-	case v.Request.MilliGPU > 0 && s.WouldLoseTo(s.Gang, s.Request, theirs):
+	case v.Request.MilliGPU > 0 && s.wouldLoseTo(theirs):
 		return false
 	case s.round == onlyBorrowers && !s.exceeds(theirs, contested, theirs.Quota):
 		s.hasSparedSome = true
@@ -81,18 +81,17 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	return fair && s.exceeds(other, contested, snapshot.ResourceLimit(other.Keeps)) && !s.hasNewLimit(name, contested)
 }
 
-// WouldLoseTo reports whether the GPU quota of another queue would let its gangs evict a preemptor in turn. They then do not give way
+// wouldLoseTo reports whether the GPU quota of another queue would let its gangs evict the preemptor in turn. They then do not give way
 // for their CPUs or memory, because the two queues would stop each other's work for ever.
-func (c Cluster) WouldLoseTo(g *gang.Info, request snapshot.Resources, theirs *queue.Queue) bool {
-	leaf := c.Queues.ByName[g.Queue]
-	own, _ := queue.Branches(leaf, theirs)
+func (s *search) wouldLoseTo(theirs *queue.Queue) bool {
+	own, _ := queue.Branches(s.own, theirs)
 	switch {
-	case g.NonPreemptible || theirs.BorrowsGPUs(own.Parent):
+	case s.Gang.NonPreemptible || theirs.BorrowsGPUs(own.Parent):
 		return false
-	case request.MilliGPU > 0 || hasGPUs(g):
-		return own.Allocated.MilliGPU+request.MilliGPU > own.Quota.Of(snapshot.GPU)
+	case s.Request.MilliGPU > 0 || hasGPUs(s.Gang):
+		return own.Allocated.MilliGPU+s.Request.MilliGPU > own.Quota.Of(snapshot.GPU)
 	}
-	return !leaf.HasFiniteQuotaFor(request, request, own.Parent)
+	return !s.own.HasFiniteQuotaFor(s.Request, s.Request, own.Parent)
 }
 
 // blocksGuaranteedGPUs reports whether a gang without GPUs has to leave a GPU node, because the preemptor is within its GPU quota.
@@ -138,7 +137,12 @@ func (s *search) rights() (n int) {
 	return n
 }
 
-// exceeds reports whether the work of a queue uses more than the given amount of any contested resource.
+// exceeds reports whether the work of a queue uses more than the given amount of any contested resource. What the decision has promised to
+// the queue counts only against other promises, because no running work may be stopped for its sake.
 func (s *search) exceeds(q *queue.Queue, contested snapshot.Resources, amount snapshot.ResourceLimit) bool {
-	return amount.Exceeded(q.Working(), contested) != snapshot.NumDimensions
+	used := q.Working()
+	if s.isAboutStake {
+		used = q.Allocated.Sub(q.Finished)
+	}
+	return amount.Exceeded(used, contested) != snapshot.NumDimensions
 }

@@ -87,7 +87,7 @@ func (s *search) waitFor(v *Victim) wait {
 
 // waitForDisplaced returns the wait for the work of lower priority that a victim would evict in its own queue.
 func (s *search) waitForDisplaced(v *Victim) (w wait) {
-	if s.moves() || !s.index.outranksAny(v.Gang) || !s.hasToWaitFor(v) {
+	if s.moves() || s.isAboutStake || !s.index.outranksAny(v.Gang) || !s.hasToWaitFor(v) {
 		return wait{}
 	}
 	for _, other := range s.Displaced(v) {

@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -63,6 +64,14 @@ func (hs *Holds) refuse(found *facts.Result) *facts.Result {
 // heldBack returns the result for an item that has to leave room for a gang. That gang is nil if it does not exist yet.
 func heldBack(item *queue.Item, awaited *gang.Info) facts.Result {
 	return facts.Result{Reason: plan.WaitingForQuota, Cause: facts.ReservedLimit, Gang: item.Gang, Awaited: awaited}
+}
+
+// mayStop reports whether an item could stop the gang that has a stake. uncharged is the part of the item's request that does not count for
+// its queue yet.
+func (hs *Holds) mayStop(item *queue.Item, uncharged snapshot.Resources, stake preempt.Stake) bool {
+	defer hs.Journal.Rollback(hs.Journal.Checkpoint())
+	hs.Queues.Use(item.Gang, uncharged.Sub(item.Request), snapshot.Resources{})
+	return hs.Preemption.MayStop(item, stake)
 }
 
 // yieldsTurn reports whether an item may go before the first gang of a queue, because it outranks the gang or would not delay it beyond a

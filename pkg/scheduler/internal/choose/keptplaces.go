@@ -81,29 +81,13 @@ func (hs *Holds) heldAgainst(item *queue.Item, places []*cluster.KeptPlace) (los
 // yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's
 // request that does not count for its queue yet.
 func (hs *Holds) yieldsPlace(p *cluster.KeptPlace, item *queue.Item, uncharged snapshot.Resources) bool {
-	g, holder := item.Gang, p.Holder()
-	if g.ReplacedBy() == p.Workload {
+	if item.Gang.ReplacedBy() == p.Workload {
 		return true
 	}
-	// A loss of this very decision is not recorded yet, so it would keep its credit although its room is gone.
-	if holder.NonPreemptible || g.NeverPreempts || p.Held.LostAt.IsZero() {
+	if p.Held.LostAt.IsZero() { // A loss of this very decision is not recorded yet, so it would keep its credit although its room is gone.
 		return false
 	}
-	own, other := hs.Queues.Of(g.Queue), hs.Queues.Of(holder.Queue)
-	if own == other {
-		return g.OutranksInQueue(holder.Gang) && hs.HasPassed(p.Held.StartedAt.Add(own.MinRuntime))
-	}
-	branch, rival := queue.Branches(own, other)
-	if branch == nil || item.Request.MilliGPU == 0 {
-		return false
-	}
-	for q := own; q != branch.Parent; q = q.Parent {
-		if q.Allocated.Add(uncharged).MilliGPU > q.Quota.Of(snapshot.GPU) {
-			return false
-		}
-	}
-	hasBorrowed := rival.Allocated.Add(p.Held.Request()).MilliGPU > rival.Quota.Of(snapshot.GPU)
-	return hasBorrowed && hs.HasPassed(p.Held.StartedAt.Add(preempt.ReclaimMinRuntime(own, other)))
+	return hs.mayStop(item, uncharged, preempt.Stake{Gang: p.Holder(), Request: p.Held.Request(), Started: p.Held.StartedAt})
 }
 
 // crowdsOutOfQueue reports whether a result has used room that a loss needs within any limit of a queue, given that the earlier losses get

@@ -94,8 +94,7 @@ func (hs *Holds) overtakesFromOutside(item, first *queue.Item, top *queue.Queue)
 	}
 	isLater := item.Unit != nil || item.Gang.Created.After(first.Gang.Created)
 	isSmaller := contested.Of(item.Request) < contested.Of(first.Request)
-	usesOwnShare := q.Allocated.MilliGPU <= q.Reclaims.MilliGPU && hs.reclaimsFrom(q, first.Gang)
-	return isLater && isSmaller && !usesOwnShare
+	return isLater && isSmaller && !hs.reclaimsFrom(item, first.Gang)
 }
 
 // holdFor returns a hold against some rivals, and whether the gang could start if they waited. A rival may still start if it fits beside
@@ -140,11 +139,8 @@ func (hs *Holds) awaitedAmong(ending []*gang.Info, first *queue.Item) []*gang.In
 func (hs *Holds) worthAwaiting(first *gang.Info, top *queue.Queue) (ending []*gang.Info) {
 	from := hs.holdsFrom(first)
 	for _, q := range top.WithDescendants() {
-		if hs.reclaimsFrom(q, first) {
-			continue
-		}
 		for g := range q.Gangs {
-			if g != first && hs.isWorthAwaiting(g, first, from) {
+			if g != first && hs.isWorthAwaiting(g, first, from) && !hs.reclaimsFrom(hs.asItem(g), first) {
 				ending = append(ending, g)
 			}
 		}
@@ -261,13 +257,23 @@ func (hs *Holds) highestLimit(q *queue.Queue) *queue.Queue {
 	return top
 }
 
-// reclaimsFrom reports whether another queue could evict a waiting gang right after its start, because the gang needs that queue's share of
-// the GPUs. It would be of no use to wait for that queue, or to keep it from using its share.
-func (hs *Holds) reclaimsFrom(q *queue.Queue, g *gang.Info) bool {
-	own := hs.Queues.Of(g.Queue)
-	if own.IsBelow(q) || q.IsBelow(own) || g.NonPreemptible || preempt.ReclaimMinRuntime(q, own) > 0 {
+// reclaimsFrom reports whether an item of another queue, which has been charged, could stop a waiting gang even if the gang had its own queue
+// to itself. It would be of no use to wait for that item's end, or to keep it from starting.
+func (hs *Holds) reclaimsFrom(item *queue.Item, g *gang.Info) bool {
+	if item.Gang.Queue == g.Queue {
 		return false
 	}
-	lender, borrower := queue.Branches(q, own)
-	return lender.Reclaims.MilliGPU > 0 && g.MissingRequest.MilliGPU > borrower.Keeps.MilliGPU
+	defer hs.Journal.Rollback(hs.Journal.Checkpoint())
+	own := hs.Queues.Of(g.Queue)
+	hs.Queues.Use(g, own.Finished.Sub(own.Allocated), snapshot.Resources{})
+	return hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: g, Request: g.MissingRequest})
+}
+
+// asItem returns all that a gang uses or has got in this decision.
+func (hs *Holds) asItem(g *gang.Info) *queue.Item {
+	item := &queue.Item{Gang: g, Request: g.Allocated}
+	if o := hs.Outcomes[g]; o != nil {
+		item.Request = item.Request.Add(o.Charged())
+	}
+	return item
 }

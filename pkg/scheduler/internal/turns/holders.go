@@ -3,7 +3,6 @@ package turns
 import (
 	"slices"
 
-	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -44,7 +43,7 @@ func onlyAwaitsAutoscaler(o *facts.Outcome) bool {
 func (tu *Turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.Outcome) {
 	checkpoint := tu.Journal.Checkpoint()
 	first := tu.chooser.Schedule(item)
-	holders, reserved := tu.holdersInTheWay(item, &first), tu.reservedInTheWay(item, &first)
+	holders, reserved := tu.inTheWay(item, &first)
 	if len(holders) == 0 && len(reserved) == 0 {
 		return first, nil
 	}
@@ -77,6 +76,23 @@ func (tu *Turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.O
 	return tu.chooser.Schedule(item), nil
 }
 
+// inTheWay returns the holders and the reserved nodes that may improve the result of an item.
+func (tu *Turns) inTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome, reserved []string) {
+	if r.Holds && r.Victims == nil {
+		return nil, nil
+	}
+	defer tu.Journal.Rollback(tu.Journal.Checkpoint())
+	if r.Holds { // The rights of the item are those that it had before this result.
+		tu.Queues.Use(item.Gang, item.Request.Times(-1), snapshot.Resources{})
+		for _, v := range r.Victims {
+			if !r.Relocated && v.Gang.Queue != item.Gang.Queue {
+				tu.Queues.Use(v.Gang, v.Request, v.Request.Times(-1))
+			}
+		}
+	}
+	return tu.holdersInTheWay(item, r), tu.reservedInTheWay(item, r)
+}
+
 func evictedPods(victims []*preempt.Victim) (pods int) {
 	for _, v := range victims {
 		pods += len(v.Pods)
@@ -98,7 +114,8 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 	}
 	mayTakeAny := tu.rules.MayStopWork(item)
 	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
-		if (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.outranks(item, h.Info) && tu.canGiveWay(h) && !slices.Contains(holders, h) {
+		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWay(h) && !slices.Contains(holders, h)
+		if isOpen && tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.Charged(), IsCharged: true}) {
 			holders = append(holders, h)
 		}
 	}
@@ -128,24 +145,12 @@ func (tu *Turns) reservedInTheWay(item *queue.Item, r *facts.Result) (nodes []st
 	if len(tu.reserver.yielding) == 0 || !mayTakeHeld(item, r) || !tu.rules.MayStopWork(item) {
 		return nil
 	}
-	g, own := item.Gang, tu.Queues.Of(item.Gang.Queue)
-	hasQuota := item.Request.MilliGPU > 0 && !g.LacksQuota && own.Guarantees(item.Request, own.Parent)
 	for _, h := range tu.reserver.yielding {
-		hasPriority := g.OutranksInQueue(h.Gang) && h.Queue == g.Queue
-		if hasPriority || (hasQuota && h.Queue != g.Queue && tu.wouldReclaim(item, h.Info)) {
+		if tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.MissingRequest}) {
 			nodes = append(nodes, h.Reservation.Nodes...)
 		}
 	}
 	return nodes
-}
-
-// wouldReclaim reports whether the GPU quota of an item would let it evict a waiting gang of another queue right after its start.
-func (tu *Turns) wouldReclaim(item *queue.Item, g *gang.Info) bool {
-	own, other := tu.Queues.ByName[item.Gang.Queue], tu.Queues.ByName[g.Queue]
-	branch, rival := queue.Branches(own, other)
-	gpus := g.MissingRequest.MilliGPU
-	wouldBorrow := gpus > 0 && rival.Allocated.MilliGPU+gpus > rival.Quota.Of(snapshot.GPU)
-	return wouldBorrow && own.Guarantees(item.Request, branch.Parent) && preempt.ReclaimMinRuntime(own, other) == 0
 }
 
 // canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
@@ -182,26 +187,4 @@ func (tu *Turns) reschedule(o *facts.Outcome) {
 	if !o.HasMinimum && !o.Result.Holds {
 		tu.Queues.Push(tu.NextItem(o.Info))
 	}
-}
-
-// outranks reports whether an item has a better right to some capacity than the gang that holds it. Within a queue, the higher priority
-// wins. Between queues, the item wins if it stays within its quota while the holder's queue exceeds its quota.
-func (tu *Turns) outranks(item *queue.Item, holder *gang.Info) bool {
-	if holder.NonPreemptible {
-		return false
-	}
-	own, other := tu.Queues.ByName[item.Gang.Queue], tu.Queues.ByName[holder.Queue]
-	if own == other {
-		return item.Gang.OutranksInQueue(holder.Gang)
-	}
-	branch, _ := queue.Branches(own, other)
-	borrowsGPUs := item.Request.MilliGPU > 0 && other.BorrowsGPUs(other.Parent)
-	if borrowsGPUs && own.Guarantees(item.Request, branch.Parent) {
-		return true
-	}
-	if tu.Outcome(holder).Charged().MilliGPU > 0 && tu.Preemption.WouldLoseTo(item.Gang, item.Request, other) {
-		return false
-	}
-	_, withinQuota := own.Within(item.Request, branch.Parent)
-	return withinQuota && other.Quota.Exceeded(other.Allocated, item.Request) != snapshot.NumDimensions
 }

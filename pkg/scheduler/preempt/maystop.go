@@ -1,0 +1,47 @@
+package preempt
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// Stake is capacity that a gang does not use at the moment, but has been promised, has reserved or has lost.
+type Stake struct {
+	Gang    *gang.Info
+	Request snapshot.Resources
+	// IsCharged is true if the request already counts for the gang's queue.
+	IsCharged bool
+	// Started is when the lost pods started. It is zero for pods that have never run.
+	Started time.Time
+}
+
+// MayStop reports whether an item could stop a gang that used its stake. It asks the same rule as a search for victims, so a hold, a
+// promise or a reservation protects a gang exactly as well as running would. The item must not have been charged to its queue.
+func (c Cluster) MayStop(item *queue.Item, stake Stake) bool {
+	g := stake.Gang
+	if g.NonPreemptible || item.Gang.NeverPreempts || c.Queues.ByName[item.Gang.Queue] == nil {
+		return false
+	}
+	defer c.Journal.Rollback(c.Journal.Checkpoint())
+	if !stake.IsCharged {
+		c.Queues.Use(g, stake.Request, snapshot.Resources{})
+	}
+	isElastic := stake.IsCharged && g.HasMinimum
+	v := newVictim(g, []*snapshot.Pod{{Gang: g.ID, Request: stake.Request, Started: stake.Started}}, !isElastic)
+	v.isOutage = v.Whole && g.StaysUp
+
+	contested := item.Request
+	if contested.MilliGPU > 0 && stake.Request.MilliGPU > 0 {
+		contested = snapshot.GPU.Only(contested)
+	}
+	s := c.newSearch(Preemptor{Gang: item.Gang, Request: item.Request})
+	s.isAboutStake = true
+	if !s.outranks(v, contest{contested, stake.Request.MilliGPU > 0}) || s.isProtected(v) {
+		return false
+	}
+	s.victims = []*Victim{v}
+	return !s.isDisproportionate()
+}
