@@ -78,6 +78,11 @@ func causeTexts(r *facts.Result) resultTexts {
 		return shortLivedPodsTexts(g)
 	case facts.ReservedLimit:
 		return reservedLimitTexts(r)
+	case facts.ReservedQuota:
+		return resultTexts{
+			message:    message.Format("it would borrow GPUs that %s needs for the quota of its queue", r.Awaited.Ref().Mention()),
+			nextAction: message.Plain("It can borrow what is left once that workload has started"),
+		}
 	case facts.PurchaseFailed:
 		return resultTexts{
 			message:    message.Plain("the purchase of nodes for it has just failed"),

@@ -25,6 +25,7 @@ const (
 	ShortLivedPods
 	PurchaseFailed
 	ReservedLimit
+	ReservedQuota
 
 	endOfCauses
 )
@@ -40,8 +41,11 @@ func Causes() (all []Cause) {
 // passes reports whether a cause goes away without anybody's help.
 func (c Cause) passes() bool {
 	return c == BeingEvicted || c == BeingDeleted || c == OldPodsTerminating || c == UnreleasedDevices ||
-		c == PurchaseFailed || c == ReservedLimit
+		c == PurchaseFailed || c.IsHold()
 }
+
+// IsHold reports whether the cause is room that is held for another gang.
+func (c Cause) IsHold() bool { return c == ReservedLimit || c == ReservedQuota }
 
 // RequestCause is why a condition of a CapacityRequest is set.
 type RequestCause int

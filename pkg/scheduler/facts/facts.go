@@ -53,7 +53,7 @@ type Result struct {
 
 	Cause   Cause // Cause says why Gang is not scheduled, however much capacity there is.
 	Gang    *gang.Info
-	Awaited *gang.Info   // Awaited is the gang for which a limit is reserved.
+	Awaited *gang.Info   // Awaited is the gang for which room is held.
 	Queue   *queue.Queue // Queue is the queue that Cause is about, if any.
 
 	Claimants []string // Claimants has the queues that all claim to be the default queue of the namespace.
@@ -94,7 +94,7 @@ type Choice struct {
 
 // WaitsForCapacity reports whether a gang without capacity waits for others to end, or for more nodes.
 func (r *Result) WaitsForCapacity() bool {
-	if r.MaxGPUs > 0 || r.Terminating || r.OverBudget != nil || r.Cause == ReservedLimit {
+	if r.MaxGPUs > 0 || r.Terminating || r.OverBudget != nil || r.Cause.IsHold() {
 		return false
 	}
 	switch r.Reason {

@@ -18,6 +18,8 @@ type Tree struct {
 	All    []*Queue
 	ByName map[string]*Queue
 
+	// HasMinRuntimes is true if any queue protects new work for some time.
+	HasMinRuntimes bool
 	// LastStarts has the time at which a pod was last bound in each leaf queue. Begin reads it.
 	LastStarts map[string]time.Time
 
@@ -112,6 +114,7 @@ func New(queues []*snapshot.Queue, j *journal.Journal) *Tree {
 	for _, q := range queues {
 		t.ByName[q.Name] = &Queue{Queue: q, Gangs: map[*gang.Info]struct{}{}}
 		t.All = append(t.All, t.ByName[q.Name])
+		t.HasMinRuntimes = t.HasMinRuntimes || q.ReclaimMinRuntime != nil || q.PreemptMinRuntime != nil
 	}
 	for _, q := range t.All {
 		if p := t.ByName[q.Queue.Parent]; p != nil && q.Invalid == "" {

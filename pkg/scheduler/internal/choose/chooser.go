@@ -101,7 +101,7 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	if !result.Holds {
 		ch.Journal.Rollback(checkpoint)
 		if holder != nil && result.Limit == nil && !lacksRoom(&result) && ch.Finder.Fits(item, placement.Terminating) {
-			return heldBack(item, holder)
+			return heldBack(item, holder, facts.ReservedLimit)
 		}
 	}
 	return result

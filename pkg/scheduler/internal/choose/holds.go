@@ -16,7 +16,7 @@ import (
 )
 
 // A gang that cannot start yet may have a better right to the room within a limit than the gangs that can. It then has a hold. There are
-// three grounds for one: the gang has lost pods, it has been overtaken for too long, or nodes are reserved for it.
+// four grounds for one: the gang has lost pods, it has been overtaken for too long, it waits for a known end, or others borrow its quota.
 
 // hold keeps room within limits for a gang until the end of the decision. The next decision finds it again if its ground still applies.
 type hold struct {
@@ -28,6 +28,8 @@ type hold struct {
 	yieldsTo func(*queue.Item) bool
 	// isTakenBy reports whether too little room is left after a result has been charged.
 	isTakenBy func(*facts.Result) bool
+	// cause is what the status of such an item says.
+	cause facts.Cause
 }
 
 // Holds has the holds of one decision.
@@ -52,7 +54,7 @@ func (hs *Holds) refuse(found *facts.Result) *facts.Result {
 	for _, h := range hs.all {
 		mayPass := h.gang == item.Gang || h.yieldsTo(item) || hs.accounts.IsExempt(item.Gang, item.Unit, h.restriction)
 		if !mayPass && h.isTakenBy(found) {
-			return new(heldBack(item, h.gang))
+			return new(heldBack(item, h.gang, h.cause))
 		}
 	}
 	if !hs.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
@@ -62,8 +64,8 @@ func (hs *Holds) refuse(found *facts.Result) *facts.Result {
 }
 
 // heldBack returns the result for an item that has to leave room for a gang. That gang is nil if it does not exist yet.
-func heldBack(item *queue.Item, awaited *gang.Info) facts.Result {
-	return facts.Result{Reason: plan.WaitingForQuota, Cause: facts.ReservedLimit, Gang: item.Gang, Awaited: awaited}
+func heldBack(item *queue.Item, awaited *gang.Info, cause facts.Cause) facts.Result {
+	return facts.Result{Reason: plan.WaitingForQuota, Cause: cause, Gang: item.Gang, Awaited: awaited}
 }
 
 // mayStop reports whether an item could stop the gang that has a stake. uncharged is the part of the item's request that does not count for
@@ -101,6 +103,6 @@ func (hs *Holds) HoldReserved(first *queue.Item, ending []*gang.Info, latestEnd 
 		}
 		hs.all = append(hs.all, hold{g, limits.TurnHolds, yieldsTo, func(found *facts.Result) bool {
 			return q.Limit.Exceeded(q.Allocated.Add(needed), found.Item.Request) != snapshot.NumDimensions
-		}})
+		}, facts.ReservedLimit})
 	}
 }

@@ -38,7 +38,7 @@ func (hs *Holds) HoldPlaces() {
 			}
 			earlier := hs.heldAgainst(found.Item, hs.places[:k])
 			return hs.crowdsOutOfQueue(found, open, earlier) || (hs.Market != nil && hs.Market.Limits.CrowdsOutOfCluster(found.Placed, open, earlier))
-		}})
+		}, facts.ReservedLimit})
 	}
 }
 

@@ -123,7 +123,7 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 		}
 		return hs.usesLimitOf(&obstacle, found)
 	}
-	return hold{first.Gang, limits.TurnHolds, yieldsTo, isTakenBy}, true
+	return hold{first.Gang, limits.TurnHolds, yieldsTo, isTakenBy, facts.ReservedLimit}, true
 }
 
 // awaitedAmong returns the growing jobs that an item has to wait for even if all others end. More workers for such a job delay nobody, and

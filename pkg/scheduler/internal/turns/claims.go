@@ -3,6 +3,7 @@ package turns
 import (
 	"cmp"
 	"slices"
+	"sort"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -33,14 +34,22 @@ func (tu *Turns) scheduleClaims(promised []rules.Claimant) {
 			tu.pushNextUnit(o)
 		}
 	}
+	// A mere reservation does not let a borrower go before the owner of a quota.
+	planned := sort.Search(len(claimants), func(k int) bool { return claimants[k].Claim >= rules.Planned })
+	tu.satisfyAll(claimants[:planned])
+	tu.chooser.HoldQuotas()
+	tu.satisfyAll(claimants[planned:])
+	for _, t := range promised {
+		tu.promises.LiftGang(t.Gang)
+	}
+}
+
+func (tu *Turns) satisfyAll(claimants []rules.Claimant) {
 	for _, t := range claimants {
 		tu.satisfy(t.Claim, t.Gang)
 		if o := tu.Outcome(t.Gang); tu.isHolder(t.Claim, o) {
 			tu.holders = append(tu.holders, o)
 		}
-	}
-	for _, t := range promised {
-		tu.promises.LiftGang(t.Gang)
 	}
 }
 

@@ -112,7 +112,7 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 		tu.chooser.Holds.HoldTurn(&result)
 	}
 	// A gang with equal pods would get the same result, unless a cause applies to this gang alone or nodes are now reserved for it.
-	if (result.Cause == 0 || result.Cause == facts.ReservedLimit) && len(tu.Plan.Reservations) == reservations {
+	if (result.Cause == 0 || result.Cause.IsHold()) && len(tu.Plan.Reservations) == reservations {
 		if equivalent := tu.popEquivalent(item); len(equivalent) > 0 {
 			tu.Skipped = append(tu.Skipped, Equivalents{item.Gang, equivalent})
 		}
