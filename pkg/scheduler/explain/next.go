@@ -219,6 +219,8 @@ func (x *Explainer) addPlace(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	switch {
 	case o.Reservation != nil && o.Info == g && o.Result.Reason != plan.WaitingForQuota:
 		x.addReservation(o, s)
+	case o.StartsAfter != nil && o.Info == g && o.Result.Reason != plan.WaitingForQuota && o.StartsAfter.ExpectedEnd.After(x.Snapshot.Now):
+		s.NextAction, s.ETA = message.Format("It fits within the limit when %s", plan.EndOf(o.StartsAfter.Gang)), o.StartsAfter.ExpectedEnd
 	case place > 1:
 		s.NextAction = x.Phrases.withPlace(o.Queue, place, s.NextAction)
 	case isEstimated:

@@ -84,7 +84,12 @@ func (hs *Holds) yieldsTurn(first *gang.Info, item *queue.Item, latestEnd time.T
 	return endsInTime || g.Priority > first.Priority || hs.Outcome(first).Result.Holds
 }
 
-// HoldReserved holds the room that an item with a reservation will need once some gangs have ended. Its nodes would be of no use without it.
+// WaitsForLimit reports whether an item lacks room within a limit of its queue, or of an ancestor.
+func (hs *Holds) WaitsForLimit(item *queue.Item) bool {
+	return hs.limitingQueue(new(hs.tryAfter(item, nil))) != nil
+}
+
+// HoldReserved holds the room that an item will need within the limits once some gangs have ended.
 func (hs *Holds) HoldReserved(first *queue.Item, ending []*gang.Info, latestEnd time.Time) {
 	g := first.Gang
 	yieldsTo := func(item *queue.Item) bool {

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
@@ -110,7 +109,7 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 	earlier := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return !hs.StartOf(g).Before(hs.holdsFrom(first.Gang)) })
 	awaited := hs.awaitedAmong(ending, first)
 	yieldsTo := func(item *queue.Item) bool {
-		return !isRival(item) || hs.yieldsTurn(first.Gang, item, cmp.Or(hs.Outcome(first.Gang).Reservation, &plan.Reservation{}).Start) ||
+		return !isRival(item) || hs.yieldsTurn(first.Gang, item, hs.plannedStartOf(first.Gang)) ||
 			(item.Unit != nil && slices.Contains(awaited, item.Gang))
 	}
 	trials, obstacle := 0, facts.Result{}
@@ -124,6 +123,14 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 		return hs.usesLimitOf(&obstacle, found)
 	}
 	return hold{first.Gang, limits.TurnHolds, yieldsTo, isTakenBy, facts.ReservedLimit}, true
+}
+
+// plannedStartOf returns the known end after which a gang is expected to start, or zero if there is none.
+func (hs *Holds) plannedStartOf(g *gang.Info) time.Time {
+	if after := hs.Outcome(g).StartsAfter; after != nil {
+		return after.ExpectedEnd
+	}
+	return time.Time{}
 }
 
 // awaitedAmong returns the growing jobs that an item has to wait for even if all others end. More workers for such a job delay nobody, and

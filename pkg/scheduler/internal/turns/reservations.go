@@ -41,6 +41,9 @@ type reserver struct {
 //
 // If the known ends are not enough and the queue sets reserveAfter, a gang that has waited for that long gets a reservation anyway.
 // Capacity is then kept for it as it becomes free.
+//
+// A gang that waits for a limit of its queue gets only the room in that limit. It could not start on reserved nodes, while other queues
+// would have to evict work beside them.
 func (rs *reserver) reserve(item *queue.Item) {
 	g, q := item.Gang, rs.Queues.ByName[item.Gang.Queue]
 	queueMayReserve := q != nil && (len(rs.Ending) > 0 || q.ReserveAfter != 0) && !rs.reserved[q]
@@ -69,12 +72,15 @@ func (rs *reserver) reserve(item *queue.Item) {
 		return
 	}
 	latestEnd := rs.latestEnd(item, start)
-	for node, leftOver := range placed {
-		rs.Nodes.Reserve(node, placement.Reservation{Gang: g, Start: start, LatestEnd: latestEnd, LeftOver: leftOver, Preempts: q.MinRuntime == 0})
-	}
 	if after != nil {
 		ending := rs.endingGangs()
 		rs.holds.HoldReserved(item, ending[:slices.Index(ending, after)+1], latestEnd)
+	}
+	if o.StartsAfter = after; rs.holds.WaitsForLimit(item) {
+		return
+	}
+	for node, leftOver := range placed {
+		rs.Nodes.Reserve(node, placement.Reservation{Gang: g, Start: start, LatestEnd: latestEnd, LeftOver: leftOver, Preempts: q.MinRuntime == 0})
 	}
 	reservation := plan.Reservation{Gang: g.Ref(), Start: start, Until: until}
 	for node := range placed {
@@ -82,7 +88,7 @@ func (rs *reserver) reserve(item *queue.Item) {
 	}
 	slices.Sort(reservation.Nodes)
 	rs.Plan.Reservations = append(rs.Plan.Reservations, reservation)
-	o.Reservation, o.StartsAfter = &reservation, after
+	o.Reservation = &reservation
 	if !g.NonPreemptible && !guaranteesStart(q) {
 		rs.yielding = append(rs.yielding, o)
 	}

@@ -29,9 +29,9 @@ func (wr *Writer) writePromises(tried []*facts.Outcome) {
 		if o.Result.Holds || o.Units > 0 {
 			promise.Places, promise.KeepsTurn = append(wr.unboundPlaces(o), promise.Places...), wr.keepsTurn(o)
 		} else {
-			promise.KeepsTurn = isReservationInterrupted(o)
+			promise.KeepsTurn = keepsPlannedStart(o)
 		}
-		if len(promise.Places) > 0 || isReservationInterrupted(o) || wr.wasServedWithoutStart(o) {
+		if len(promise.Places) > 0 || keepsPlannedStart(o) || wr.wasServedWithoutStart(o) {
 			wr.Plan.Promises = append(wr.Plan.Promises, promise)
 		}
 	}
@@ -91,6 +91,12 @@ func (wr *Writer) keepsTurn(o *facts.Outcome) bool {
 	}
 	patience := min(claimAfter, cmp.Or(wr.rules.PreemptionDelay(o.Info), claimAfter))
 	return o.HasReservation || slices.ContainsFunc(r.Placed, wr.isOnSpareNode) || wr.HasPassed(o.WaitingSince().Add(patience))
+}
+
+// keepsPlannedStart reports whether a gang keeps the claim of a reservation although it has no nodes reserved.
+func keepsPlannedStart(o *facts.Outcome) bool {
+	waitsForLimit := o.StartsAfter != nil && o.Reservation == nil && !o.Result.Holds
+	return waitsForLimit || isReservationInterrupted(o)
 }
 
 // isReservationInterrupted reports whether a gang has lost its reservation for a reason that may pass: it has given way to urgent work, or
