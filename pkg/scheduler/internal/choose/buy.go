@@ -171,7 +171,7 @@ func ReasonOfUnavailable(u *scaling.Unavailable) plan.Reason {
 }
 
 // unlessWaitIsBetter turns a purchase into a wait, either for an existing node that can be tried again sooner, or for a sold-out node group
-// that costs much less. The purchase has already won against the other ways, so the wait stops nobody's work. The caller has to roll back
+// that costs much less. The price of the other ways has already allowed for that wait. The caller has to roll back
 // if the result holds no capacity.
 func (ch *Chooser) unlessWaitIsBetter(found facts.Result) facts.Result {
 	if !found.Holds || found.Purchase == nil {

@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
@@ -26,6 +27,8 @@ type comparison struct {
 	// rates is nil, and price is unknown, until a second way is considered.
 	rates *Rates
 	price price
+	// shortage is nil unless the first way that works buys overpriced nodes. It is set together with rates.
+	shortage *scaling.Shortage
 	// choice is nil unless both waiting for nodes and evicting were possible.
 	choice *facts.Choice
 }
@@ -33,6 +36,9 @@ type comparison struct {
 // priceBest returns the price of the best way so far. At the first call, its changes must be in the model.
 func (pc *Pricer) priceBest(c *comparison, refusal *facts.Result) price {
 	if c.rates == nil {
+		if c.best.Purchase != nil && pc.Market.HasShortage() {
+			c.shortage = c.best.Purchase.Shortage(c.item.Pods)
+		}
 		c.rates = pc.ratesOf(c, refusal)
 		c.price = pc.priceOf(c, c.way, &c.best)
 	}
@@ -116,7 +122,7 @@ func (pc *Pricer) evictionMaySave(c *comparison, w rules.Way, refusal *facts.Res
 	case pc.rules.IsUrgent(c.item.Gang):
 		return true
 	}
-	return c.best.LaterVictims != nil || pc.victimsMayBeSmaller(c, refusal) || pc.anyWorkIsStranded()
+	return c.best.LaterVictims != nil || pc.victimsMayBeSmaller(c, refusal) || c.shortage != nil || pc.anyWorkIsStranded()
 }
 
 // victimsMayBeSmaller reports whether an item could make do with victims that take a smaller share of a node than it does. Victims that

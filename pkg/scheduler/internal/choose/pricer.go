@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // Pricer compares ways in dollars.
@@ -73,6 +74,9 @@ func (pc *Pricer) priceOf(c *comparison, w rules.Way, found *facts.Result) price
 	if !w.StopsWork() { // An eviction saves no node by itself, because the victims then need what the item would have needed.
 		p.nodes = pc.costOfNodes(c, found)
 	}
+	if c.shortage != nil && pc.reclaimsQuota(item, w, found) {
+		p.nodes -= pc.costOfShortage(c)
+	}
 	switch {
 	case w.Exchanges:
 		p.waiting = c.rates.ofLoss(item.Request, c.rates.boot)
@@ -93,6 +97,23 @@ func (pc *Pricer) priceOf(c *comparison, w rules.Way, found *facts.Result) price
 		p.waiting *= rules.UrgentWeight
 	}
 	return p
+}
+
+// reclaimsQuota reports whether an attempt needs no new node, and stops only the work of other queues for an item within its quota.
+func (pc *Pricer) reclaimsQuota(item *queue.Item, w rules.Way, found *facts.Result) bool {
+	q := pc.Queues.Of(item.Gang.Queue)
+	isOwn := func(v *preempt.Victim) bool { return v.Gang.Queue == q.Name && !v.IsUnused() }
+	return w.StopsWork() && w.UpTo == placement.Terminating && !slices.ContainsFunc(found.Victims, isOwn) && q.Guarantees(item.Request, q.Parent)
+}
+
+// costOfShortage returns what an item loses by a shortage: its wait for the cheaper nodes or, if it does not wait, the surcharge. Whoever
+// reclaims a quota saves that. The borrower may have to bear it instead, but that is the risk of borrowing.
+func (pc *Pricer) costOfShortage(c *comparison) float64 {
+	s := c.shortage
+	if pc.rules.IsPatient(c.item) && pc.Now.Before(s.Until) {
+		return scaling.WaitWeight * InDollars(s.Usual.For(s.Until.Sub(pc.Now)))
+	}
+	return InDollars((s.Price - s.Usual).For(c.item.Gang.RuntimeOrGuess()))
 }
 
 // timeToBoot returns how long the nodes of an attempt are expected to take. The cluster's autoscaler does not say.
@@ -170,6 +191,9 @@ func (pc *Pricer) ratesOf(c *comparison, refusal *facts.Result) *Rates {
 	}
 	if node != nil {
 		r.Node, group = node.Allocatable, pc.Snapshot.NodeGroup(node.Group)
+	}
+	if c.shortage != nil { // Lost work is not worth more because the nodes on sale are overpriced.
+		r.Node, group = c.shortage.SoldOut.Template.Allocatable, c.shortage.SoldOut.Group
 	}
 	if group != nil {
 		r.Hourly = InDollars(group.Price)
