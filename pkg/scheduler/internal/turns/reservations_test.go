@@ -103,10 +103,10 @@ func TestReservedCapacity(t *testing.T) {
 // next one.
 func TestNoReservationAboveQueueLimit(t *testing.T) {
 	c := decidetest.New(t)
-	c.AddQueue("q", "", 2, 2)
+	c.AddQueue("q", "", 3, 3)
 	c.AddNodes(2, 1)
 	c.AddGang("run", "q", 75, 1, 1, 0).ExpectedEnd = decidetest.Noon.Add(time.Hour)
-	c.AddGang("big", "q", 75, 3, 3)
+	c.AddGang("big", "q", 75, 4, 4)
 	c.AddGang("pair", "q", 50, 2, 2)
 	var got []string
 	for _, r := range c.Decide().Reservations {
