@@ -41,7 +41,11 @@ func holdsGPUs(p *pod) bool { return p.isBound() && p.MilliGPU > 0 }
 func (j *Guarantees) noteStops() {
 	for _, w := range j.workloads {
 		pods := only(w.stopped, holdsGPUs)
-		if len(pods) == 0 || w.hasEnded() || w.workingSince.IsZero() || j.hasToStop(w) {
+		if len(pods) == 0 || w.hasEnded() || w.workingSince.IsZero() || slices.ContainsFunc(w.stopped, isLosingNode) {
+			continue
+		}
+		if j.isIdle(w) && j.now.hasIdlePolicy(w.queue) {
+			w.preemptedAt = j.now.Now
 			continue
 		}
 		isWhole := !slices.ContainsFunc(w.pods, (*pod).runs)
@@ -61,10 +65,7 @@ func (j *Guarantees) noteStops() {
 	}
 }
 
-// hasToStop reports whether a workload has been stopped because its nodes are going, or by a policy that somebody has chosen.
-func (j *Guarantees) hasToStop(w *workload) bool {
-	return slices.ContainsFunc(w.stopped, func(p *pod) bool { return !p.isOnSoundNode() }) || j.isIdle(w) && j.now.hasIdlePolicy(w.queue)
-}
+func isLosingNode(p *pod) bool { return !p.isOnSoundNode() }
 
 // isRenewal reports whether the victim was on a node that it had better leave.
 func (s *stop) isRenewal() bool {
