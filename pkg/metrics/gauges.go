@@ -207,7 +207,7 @@ func nodeGauges(s *snapshot.Snapshot) (gauges []prometheus.Metric) {
 			gauges = append(gauges, gauge(nodes, float64(count[state]), g.Name, state))
 		}
 		var hasOutage float64
-		if g.Outage != nil {
+		if g.Outage != nil || g.ZoneOutage != nil {
 			hasOutage = 1
 		}
 		gauges = append(gauges, gauge(outage, hasOutage, g.Name))

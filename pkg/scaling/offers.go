@@ -43,6 +43,8 @@ type Offer struct {
 	delivered *snapshot.NodeGroup
 	// maxPurchase limits the nodes of a whole purchase that uses delivered. It is 0 if there is no such limit.
 	maxPurchase int
+	// detour is nil unless the purchase that has this offer avoids the zones in which nodes have failed.
+	detour *detour
 }
 
 // Unavailability is the reason why no nodes of an offer can be launched.

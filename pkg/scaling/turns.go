@@ -15,7 +15,7 @@ import (
 const (
 	// turnMemory is the longest time for which a failure costs an offer its turn.
 	turnMemory = 12 * time.Hour
-	// lastTurn is later than any result of turnOf.
+	// lastTurn is later than any result of turnByFailures.
 	lastTurn = int64(2 * turnMemory / time.Second)
 	// refusalTime is about how long it takes to find out that the cloud refuses a launch.
 	refusalTime = 10 * time.Second
@@ -39,11 +39,15 @@ func failuresOf(o *Offer, podSet string) (all []failure) {
 	for _, f := range g.FailedPodSets {
 		switch {
 		case f.Partial != nil: // It is among the LaunchFailures.
+		case !f.Covers(g):
 		case f.TimedOut && !hasRecovered(g, f.Last):
 			all = append(all, failure{at: f.Last, lost: g.ProvisionTimeout, keepsTurn: f.PodSetHash != podSet})
 		case f.PodSetHash == podSet:
 			all = append(all, failure{at: f.Last, lost: g.ExpectedBootTime})
 		}
+	}
+	if o.isInFailedZone() { // Whether that costs the offer its turn depends on the other zones.
+		all = append(all, failure{at: o.zoneFailedAt(), lost: g.ProvisionTimeout, keepsTurn: true})
 	}
 	if !g.InterruptedAt.IsZero() {
 		all = append(all, failure{at: g.InterruptedAt, lost: g.ExpectedBootTime})
@@ -59,9 +63,9 @@ func hasRecovered(g *snapshot.NodeGroup, failed time.Time) bool {
 	return slices.ContainsFunc(g.Instances, func(i snapshot.Instance) bool { return i.Node != "" && !i.IsGoing() && i.Launched.After(failed) })
 }
 
-// turnOf returns a number by which offers take turns, the lowest first. It is 0 for an offer that has not failed since the given time.
+// turnByFailures returns a number by which offers take turns, the lowest first. It is 0 for an offer that has not failed since the given time.
 // Among the others, the one whose last failure is the oldest comes first.
-func (m *Market) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
+func (m *Market) turnByFailures(o *Offer, podSet string, since time.Time) (turn int64) {
 	since = times.Latest(since, m.Snapshot.Now.Add(-turnMemory))
 	for _, f := range failuresOf(o, podSet) {
 		if !f.keepsTurn && !f.at.Before(since) {
@@ -77,13 +81,32 @@ func (m *Market) hasJustFailed(o *Offer, podSet string) bool {
 	return o.Unavailable == BackingOff || (b != nil && b.Partial == nil)
 }
 
-// takesTurns reports whether the offers for some pods take turns. Once no offer that suits the pods is backing off, the series of failures
-// is over, and earlier ones only count as a part of the price. Neither is there a need for turns while the pods could have an empty node,
-// and only look for a cheaper one.
+// takesTurns reports whether turnOf applies to the offers for some pods.
 func (p *Purchase) takesTurns(pods []*snapshot.Pod) bool {
-	if hasEmptyNode := p.starts != nil && p.starts.PassesOver != nil; hasEmptyNode || p.gang.PurchaseAttempts == 0 {
-		return false
+	return (len(p.offers) > 0 && p.offers[0].detour != nil) || (p.mayBeInSeries() && p.hasPausedOffer(pods))
+}
+
+// turnOf returns a number by which the offers take turns, the lowest first. The zones that the purchase avoids come last.
+func (p *Purchase) turnOf(o *Offer, podSet string, since time.Time) (turn int64) {
+	if o.detour == nil || (p.mayBeInSeries() && o.detour.hasPausedOffer) {
+		turn = p.turnByFailures(o, podSet, since)
 	}
+	if o.detour != nil && o.isInFailedZone() {
+		turn += 2 * lastTurn
+	}
+	return turn
+}
+
+// mayBeInSeries is false before the gang's first purchase. Neither is there a need for turns while the pods could have an empty node, and
+// only look for a cheaper one.
+func (p *Purchase) mayBeInSeries() bool {
+	hasEmptyNode := p.starts != nil && p.starts.PassesOver != nil
+	return !hasEmptyNode && p.gang.PurchaseAttempts > 0
+}
+
+// hasPausedOffer reports whether an offer that suits some pods is backing off. Once none is, the series of failures is over, and earlier
+// ones only count as a part of the price.
+func (p *Purchase) hasPausedOffer(pods []*snapshot.Pod) bool {
 	return slices.ContainsFunc(p.offers, func(o Offer) bool {
 		suits := func(pod *snapshot.Pod) bool { return p.Nodes.Suits(pod, o.Template) }
 		return o.Template != nil && p.hasJustFailed(&o, p.gang.PodSetHash) && slices.ContainsFunc(pods, suits)
@@ -92,10 +115,10 @@ func (p *Purchase) takesTurns(pods []*snapshot.Pod) bool {
 
 // inTurn returns some offers in the order in which to try them for nodes that belong to no gang.
 func (m *Market) inTurn(offers []Offer, podSet string) []Offer {
-	if !slices.ContainsFunc(offers, func(o Offer) bool { return m.hasJustFailed(&o, podSet) }) {
-		return offers
+	if slices.ContainsFunc(offers, func(o Offer) bool { return m.hasJustFailed(&o, podSet) }) {
+		offers = slices.SortedStableFunc(slices.Values(offers), func(a, b Offer) int {
+			return cmp.Compare(m.turnByFailures(&a, podSet, time.Time{}), m.turnByFailures(&b, podSet, time.Time{}))
+		})
 	}
-	return slices.SortedStableFunc(slices.Values(offers), func(a, b Offer) int {
-		return cmp.Compare(m.turnOf(&a, podSet, time.Time{}), m.turnOf(&b, podSet, time.Time{}))
-	})
+	return workingZonesFirst(offers)
 }

@@ -78,7 +78,7 @@ func (w *Warm) offersForMinimums() (offers []Offer) {
 	slices.SortStableFunc(offers, func(a, b Offer) int {
 		return cmp.Or(cmp.Compare(a.Group.Name, b.Group.Name), cmp.Compare(a.Group.Price, b.Group.Price))
 	})
-	return offers
+	return workingZonesFirst(offers)
 }
 
 // keepQueue maintains the minGPUs of one queue. The GPUs that the queue already uses count first. It then keeps the cheapest nodes with

@@ -37,7 +37,7 @@ func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBack
 		if mayWorkNow || f.PodSetHash == snapshot.WarmPodSet {
 			pause = min(pause, longestShortPause)
 		}
-		if until := f.Last.Add(pause); now.Before(until) {
+		if until := f.Last.Add(pause); now.Before(until) && f.Covers(g) {
 			backoffs = append(backoffs, PodSetBackoff{FailedPodSet: f, Until: until})
 		}
 	}
@@ -47,7 +47,10 @@ func PodSetBackoffs(g *snapshot.NodeGroup, now time.Time) (backoffs []PodSetBack
 // failedBefore returns a node group's current back-off for a pod set, or nil if there is none.
 func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBackoff {
 	if o := g.Outage; o != nil && podSet != snapshot.CanaryPodSet {
-		f := snapshot.FailedPodSet{Group: g.Name, TimedOut: true, Said: o.Said}
+		f := snapshot.FailedPodSet{Group: o.Group, TimedOut: true, Said: o.Said}
+		if len(o.Zones) == 1 {
+			f.Zone = o.Zones[0]
+		}
 		return &PodSetBackoff{FailedPodSet: f, Until: nextCanary(o), AwaitsCanary: true}
 	}
 	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
@@ -76,7 +79,7 @@ func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 
 // pausePartialOffers applies the pauses after partial launches, which still allow a purchase as small as what the cloud has delivered.
 // Each pause begins with a round in which the gang may try every zone once, and combine what several groups have. No such round
-// helps against a quota.
+// helps against a quota. The offers that remain then decide whether the purchase can avoid the failed zones.
 func (p *Purchase) pausePartialOffers() {
 	paused, round := map[int]*PodSetBackoff{}, time.Time{}
 	for k := range p.offers {
@@ -109,6 +112,7 @@ func (p *Purchase) pausePartialOffers() {
 			o.Backoff, o.Until = Backoff{*b.Partial, b.Until}, b.Until
 		}
 	}
+	p.avoidFailedZones()
 }
 
 // repeatsWaste reports whether a paused offer would become part of a purchase that is larger than what the cloud has delivered. A smaller
@@ -122,7 +126,8 @@ func nextCanary(o *snapshot.Outage) time.Time {
 }
 
 // BuyCanary returns the step that buys one node for a pod that waits for the end of an outage, if that is due. Each suitable node group
-// gets one turn at once. After that, the cheap groups with the same image take turns, and the others are tried once a day.
+// gets one turn at once. After that, the cheap groups with the same image take turns, and the others are tried once a day. Each
+// test goes to the zone whose last failure is the oldest.
 func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	offers := slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool {
 		isAwaited := func(other Offer) bool { return other.Group.Outage == o.Group.Outage && p.suits(pod, &other) }
@@ -132,14 +137,14 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	if len(offers) == 0 || slices.ContainsFunc(p.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary }) {
 		return nil
 	}
-	first := offers[0].Group.Outage.Count % len(offers) // Zones take turns, because the fault may affect only one of them.
-	offers = slices.Concat(offers[first:], offers[:first])
 	slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.Group.Price, b.Group.Price) })
 	// A group at its limit may never get another node, so it does not make the others expensive.
 	cheapest := max(0, slices.IndexFunc(offers, func(o Offer) bool { return p.Limits.Refusal(p.queues, o.Group, 1) == nil }))
 	least, now, w := offers[cheapest].Group.Price, p.Snapshot.Now, &Warm{Market: p.Market, podSet: snapshot.CanaryPodSet}
 	failedAt := func(o Offer) time.Time { return o.Group.Outage.ByGroup[o.Group.Name] }
-	slices.SortStableFunc(offers, func(a, b Offer) int { return failedAt(a).Compare(failedAt(b)) })
+	slices.SortStableFunc(offers, func(a, b Offer) int {
+		return cmp.Or(failedAt(a).Compare(failedAt(b)), a.zoneFailedAt().Compare(b.zoneFailedAt()))
+	})
 	for _, o := range offers {
 		isCheap := !isMuchMore(o.Group.Price, least)
 		if o.Unavailable != Available || (!isCheap && !p.suits(pod, &o)) {

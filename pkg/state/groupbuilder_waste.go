@@ -11,23 +11,22 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/state/memory"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // This file reads from the CapacityRequests which instances were bought in vain.
 
-const (
-	// wasteReset is the time without failures after which they are counted anew. It is longer than the longest pause.
-	wasteReset = 48 * time.Hour
-	// minOutageFailures is the number of failed purchases that make an outage. One may be bad luck.
-	minOutageFailures = 2
-)
+// wasteReset is the time without failures after which they are counted anew. It is longer than the longest pause.
+const wasteReset = 48 * time.Hour
 
 func (b *groupBuilder) addWaste(changed []*snapshot.Node) {
 	b.observeLaunches(changed)
 	if slices.ContainsFunc(b.requests, isWasted) {
 		b.addFailedPodSets()
-		b.addOutages()
+		b.recordZoneFailures()
 	}
+	b.addOutages()
 }
 
 func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
@@ -41,9 +40,18 @@ func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
 			l.ChangedAt = b.snapshot.Now.Truncate(time.Second) // The API server stores whole seconds.
 		}
 		l.Version = version
+		if len(l.Zones) == 0 { // An earlier release has not noted in which zones its nodes worked.
+			l.Zones = map[string]memory.ZoneLaunches{}
+			for _, zone := range launchZones(g) {
+				l.Zones[zone] = memory.ZoneLaunches{LastUsable: l.LastUsable}
+			}
+		}
 		for k := 0; k < len(g.Instances) && len(changed) > 0; k++ {
-			if i := &g.Instances[k]; i.Launched.After(l.LastUsable) && b.snapshot.Node(i.Node) != nil && b.snapshot.Node(i.Node).Usable {
-				l.LastUsable = i.Launched
+			i := &g.Instances[k]
+			zone := cmp.Or(i.Zone, g.Zone)
+			if z := l.Zones[zone]; i.Launched.After(z.LastUsable) && b.snapshot.Node(i.Node) != nil && b.snapshot.Node(i.Node).Usable {
+				z.LastUsable = i.Launched
+				l.Zones[zone], l.LastUsable = z, times.Latest(l.LastUsable, i.Launched)
 			}
 		}
 		b.memory.Launches[g.Name] = l
@@ -103,6 +111,9 @@ func (b *groupBuilder) addFailedPodSets() {
 func continueSeries(earlier, f snapshot.FailedPodSet, r *v1alpha1.CapacityRequest) snapshot.FailedPodSet {
 	isFirst := f.Last.Sub(earlier.Last) > wasteReset
 	isSameRound := f.Last.Sub(earlier.Last) < min(earlier.Pause(), snapshot.LaunchRound)
+	if !isFirst && f.Zone != earlier.Zone {
+		f.Zone = ""
+	}
 	switch {
 	case isFirst && failureOf(r) == v1alpha1.ReasonNodeLost: // Any instance can be lost once, and is replaced at once.
 	case isFirst:
@@ -132,6 +143,9 @@ func (b *groupBuilder) wasteOf(r *v1alpha1.CapacityRequest) (all []snapshot.Fail
 			isToBlame = b.keptInstances(r, n.NodeGroup, "") < f.Partial.Launched
 		case c.Reason != v1alpha1.ReasonNodeDidNotFit:
 			f.TimedOut = true
+			if zones := b.blamedZones(r, n.NodeGroup); len(zones) == 1 {
+				f.Zone = zones[0]
+			}
 			isToBlame = c.Reason != v1alpha1.ReasonProvisionTimeout || !slices.Contains(b.memory.BootedLaunches[requestKey(r).String()], n.NodeGroup)
 		}
 		isCurrent := b.snapshot.NodeGroup(n.NodeGroup) != nil && !r.CreationTimestamp.Time.Before(b.memory.Launches[n.NodeGroup].ChangedAt)
@@ -184,81 +198,6 @@ func partialLaunch(r *v1alpha1.CapacityRequest, group string) *snapshot.LaunchFa
 		Requested:    int(r.Spec.TotalNodes()), Launched: len(statusInstances(r, group)),
 		Said: snapshot.Quotation{Namespace: r.Namespace, Text: short.Message},
 	}
-}
-
-// addOutages leaves out the groups of external autoscalers, from which no node can be bought without a pod.
-func (b *groupBuilder) addOutages() {
-	type image struct {
-		nodePool string
-		hasGPUs  bool
-	}
-	alike := map[image][]*snapshot.NodeGroup{}
-	for _, g := range b.snapshot.NodeGroups {
-		if g.Template != nil && !g.HidesInstances && !g.NeedsPods {
-			key := image{b.groups.nodePoolOf(g.Name), g.Template.Allocatable.MilliGPU > 0}
-			alike[key] = append(alike[key], g)
-		}
-	}
-	for _, groups := range alike {
-		outage := b.outageOf(groups)
-		if outage == nil {
-			continue
-		}
-		// If one group works, the image is not broken for all. The outage then concerns only the groups that have failed.
-		isWide := !b.mayWorkSince(groups, 0, outage.First)
-		for _, g := range groups {
-			if _, hasFailed := outage.ByGroup[g.Name]; isWide || hasFailed {
-				g.Outage = outage
-			}
-		}
-	}
-}
-
-// mayWorkSince reports whether one of some groups has got a usable node or another node class since a request was created. Groups below
-// a price do not count, because a small type that works is no reason to risk many large nodes again.
-func (b *groupBuilder) mayWorkSince(groups []*snapshot.NodeGroup, minPrice snapshot.Dollars, created time.Time) bool {
-	return slices.ContainsFunc(groups, func(g *snapshot.NodeGroup) bool {
-		l := b.memory.Launches[g.Name]
-		return g.Price >= minPrice && (!created.After(l.LastUsable) || created.Before(l.ChangedAt))
-	})
-}
-
-// outageOf returns the current outage of some node groups, or nil.
-func (b *groupBuilder) outageOf(groups []*snapshot.NodeGroup) *snapshot.Outage {
-	o, failures := &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
-	for _, r := range b.requests {
-		created := r.CreationTimestamp.Time
-		if isSpare(r) || !isWasted(r) {
-			continue
-		}
-		for _, f := range b.wasteOf(r) {
-			g := b.snapshot.NodeGroup(f.Group)
-			wasInterrupted := g.IsSpot() && failureOf(r) == v1alpha1.ReasonNodeLost && !isCanary(r)
-			if !f.TimedOut || wasInterrupted || !slices.Contains(groups, g) || b.mayWorkSince(groups, g.Price, created) {
-				continue
-			}
-			if b.isForgotten(o, groups, f.Last) {
-				o, failures = &snapshot.Outage{ByGroup: map[string]time.Time{}}, 0
-			}
-			if failures++; !created.Before(o.Last) {
-				o.Count++
-			}
-			o.First, o.Last, o.Said, o.ByGroup[f.Group] = cmp.Or(o.First, created), f.Last, f.Said, f.Last
-		}
-	}
-	if failures < minOutageFailures || b.isForgotten(o, groups, b.snapshot.Now) {
-		return nil
-	}
-	return o
-}
-
-// isForgotten reports whether the last failure of an outage is too old to matter. Nodes are tested only while work waits for them, so a time
-// without failures means little unless some node has worked.
-func (b *groupBuilder) isForgotten(o *snapshot.Outage, groups []*snapshot.NodeGroup, at time.Time) bool {
-	if b.mayWorkSince(groups, 0, o.First) {
-		return at.Sub(o.Last) > launchFailureReset
-	}
-	return at.Sub(o.Last) > wasteReset
 }
 
 // isSpare reports whether no workload needs the nodes of a request, not even to move there.

@@ -26,6 +26,11 @@ pods: [{name: first, queue: a, cpu: 2, gpus: 1}]
 pods: [{name: second, queue: a, cpu: 2, gpus: 1}]
 -- api --
 pods: [{name: api-1, queue: b, priority: inference, cpu: 2, gpus: 1}, {name: api-2, queue: b, priority: inference, cpu: 2, gpus: 1}]
+-- pinned --
+rayClusters:
+- name: pinned
+  queue: a
+  workers: [{name: gpu, replicas: 8, min: 8, max: 8, cpu: 3, gpus: 1, nodeSelector: {topology.kubernetes.io/zone: us-east-1a}}]
 -- other --
 pods: [{name: other, queue: b, cpu: 2, gpus: 1}]
 `
@@ -102,5 +107,76 @@ pass 6h
 expect-purchases @xlarge 40
 expect-purchases @2xlarge 8
 expect-text raycluster/train need 32 vCPUs`},
+	})
+}
+
+func TestBrokenZone(t *testing.T) {
+	playFailureStories(t, []failureStory{
+		{"another zone is tried after one timeout", `cut-off-zone us-east-1a
+create api
+pass 17m
+expect-text pod/api-1 Earlier nodes in us-east-1a did not become usable
+pass 4m
+expect-bound api 2
+expect-purchases @2xlarge 0
+expect-overview bought in us-east-1a did not become usable
+expect-headline Healthy`},
+		{"the zone is avoided after its requests are gone", `cut-off-zone us-east-1a
+create api
+pass 30m
+delete pod/api-1
+delete pod/api-2
+pass 30h restart
+create train
+pass 5m
+expect raycluster/train Running`},
+		{"two zones of three", `cut-off-zone us-east-1a
+cut-off-zone us-east-1b
+create api
+pass 45m
+expect-bound api 2
+create train
+pass 5m
+expect raycluster/train Running`},
+		{"a workload that needs the zone holds up nobody else", `cut-off-zone us-east-1a
+create pinned
+pass 12h
+expect-headline No new node becomes usable in us-east-1a
+expect-text raycluster/pinned in us-east-1a do not become usable
+create api
+pass 5m
+expect-bound api 2
+delete pod/api-1
+delete pod/api-2
+pass 48h
+expect-total-cost 50
+reconnect-zone us-east-1a
+pass 80m
+expect raycluster/pinned Running
+expect-headline Healthy`},
+		{"the failed zone is not closed", `cut-off-zone us-east-1a
+create api
+pass 30m
+reconnect-zone us-east-1a
+create pinned
+pass 5m
+expect raycluster/pinned Running`},
+		{"the image is suspected after two zones", `cut-off-zone us-east-1a
+cut-off-zone us-east-1b
+cut-off-zone us-east-1c
+create train
+pass 32m
+expect-headline No new node becomes usable
+expect-overview Nodes have failed in us-east-1a, us-east-1b
+expect-overview scale-down-disabled=true
+expect-text raycluster/train the nodes of node group g5-xlarge
+pass 60h
+expect-total-cost 80
+reconnect-zone us-east-1a
+reconnect-zone us-east-1b
+reconnect-zone us-east-1c
+pass 80m
+expect raycluster/train Running
+expect-headline Healthy`},
 	})
 }

@@ -74,6 +74,9 @@ func (g *NodeGroup) In(zone string) *NodeGroup {
 			in.Template = z.Template
 			in.LaunchFailures = z.LaunchFailures
 			in.InterruptedAt, in.InterruptedEarly = z.InterruptedAt, z.InterruptedEarly
+			if o := g.ZoneOutage; g.Outage == nil && o != nil && o.Zones[0] == zone {
+				in.Outage = o
+			}
 			return &in
 		}
 	}

@@ -287,6 +287,12 @@ type NodeGroup struct {
 	FailedPodSets     []FailedPodSet     // FailedPodSets is sorted by hash.
 	Outage            *Outage            // Outage is nil while new nodes are expected to work.
 	KubeletRejections []KubeletRejection // KubeletRejections is sorted by pod class.
+
+	// ZoneOutage is an outage in one of the Zones. It is the Outage of the view of that zone.
+	ZoneOutage *Outage
+	// FailedZones has the zones in which no node has become usable since a purchase has failed, with the time of that purchase. The groups
+	// that are likely to have the same machine image share it. It is empty if they have only one zone.
+	FailedZones map[string]time.Time
 }
 
 // RejectionOf returns the recent rejection of a class of pods by the group's kubelets, or nil if there is none.

@@ -8,12 +8,19 @@ type FailedPodSet struct {
 	Group      string
 	Count      int
 	Last       time.Time
+	// Zone is set as long as all nodes of the series have failed in the same zone. The other zones are not paused then.
+	Zone string
 
 	// TimedOut is true if the last nodes did not become usable. Partial is set if they were returned, because the cloud lacked the rest.
 	// Otherwise, the pods did not fit them.
 	TimedOut bool
 	Partial  *LaunchFailure
 	Said     Quotation // This is why the last purchase failed.
+}
+
+// Covers reports whether the series concerns a view of its node group.
+func (f FailedPodSet) Covers(g *NodeGroup) bool {
+	return f.Zone == "" || g.Zone == "" || f.Zone == g.Zone
 }
 
 // LongestWastePause ensures that the attempts never end, because nothing else shows that the cause has gone.
@@ -42,5 +49,11 @@ type Outage struct {
 	Count int
 	// ByGroup has the last failure of each node group that has had its turn.
 	ByGroup map[string]time.Time
-	Said    Quotation
+	// Zones lists the zones in which nodes have failed, sorted by name.
+	Zones []string
+	// IsOfZone is true if the outage is confined to the only one of its Zones, because nodes may work in others.
+	IsOfZone bool
+	// Group is the node group of the last failure, and Said is its cause.
+	Group string
+	Said  Quotation
 }

@@ -134,10 +134,10 @@ func backOffSteps(r *facts.Result) (action, advice string) {
 			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable.Failed.AwaitsCanary:
 		return "capmgr tries a single node about once an hour, and buys the others when one works or the node class changes",
-			"Check why the nodes of node group " + r.Unavailable.Failed.Group + " do not become usable"
+			"Check why the nodes of " + failedNodes(r.Unavailable.Failed.FailedPodSet) + " do not become usable"
 	case r.Unavailable.Failed.TimedOut:
 		return "capmgr does not buy such nodes again before " + clock(r.Unavailable.Failed.Until),
-			"Check why the nodes of node group " + r.Unavailable.Failed.Group + " do not become usable"
+			"Check why the nodes of " + failedNodes(r.Unavailable.Failed.FailedPodSet) + " do not become usable"
 	}
 	return "capmgr does not buy such nodes again before " + clock(r.Unavailable.Failed.Until),
 		"Compare the pod's request with what the nodes offer"

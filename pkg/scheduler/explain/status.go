@@ -110,6 +110,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		if e := x.Snapshot.StartEstimates[g.ID]; !e.After.IsZero() && e.At.After(x.Snapshot.Now) && e.At.Before(s.ETA) {
 			s.NextAction, s.ETA = startsWhen(e), e.At
 		}
+		x.addFailedZone(g.Gang, &s)
 		x.addPreemptionPause(g, r, &s)
 		x.addNodeGroups(g, r, &s)
 		x.addUnusableGPUs(r, &s)

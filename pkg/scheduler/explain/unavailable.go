@@ -76,11 +76,31 @@ func (x *Explainer) failedNodesText(r *facts.Result) message.Text {
 // failedPurchaseText says why the nodes that were last bought for such pods did not become usable. These nodes are gone, so
 // only their CapacityRequest still knows.
 func failedPurchaseText(f snapshot.FailedPodSet) message.Text {
-	text := message.Format("purchased nodes of node group %s did not become usable", f.Group)
+	text := message.Format("purchased nodes of %s did not become usable", failedNodes(f))
 	if f.Said.Text == "" {
 		return text
 	}
 	return quotation(f.Said, "the last purchase failed, because %s", text)
+}
+
+// failedNodes names the node group of a failure, and its zone unless there were several.
+func failedNodes(f snapshot.FailedPodSet) string {
+	if f.Zone == "" {
+		return "node group " + f.Group
+	}
+	return "node group " + f.Group + " in " + f.Zone
+}
+
+// addFailedZone says why a gang that waits for nodes gets them later than expected, and in another zone.
+func (x *Explainer) addFailedZone(g *snapshot.Gang, s *plan.Status) {
+	for _, group := range x.Snapshot.NodeGroups {
+		for _, f := range group.FailedPodSets {
+			if f.PodSetHash == g.PodSetHash && f.Last.After(g.Created) && !group.FailedZones[f.Zone].IsZero() {
+				s.Message = s.Message.Then("Earlier nodes in %s did not become usable", f.Zone)
+				return
+			}
+		}
+	}
 }
 
 // quotation puts the message of a CapacityRequest into a format, for the namespace of that request and for operators. All

@@ -18,4 +18,22 @@ type Launches struct {
 	ChangedAt time.Time `json:"changedAt,omitzero"`
 	// LastUsable is when the newest instance that has become usable was launched.
 	LastUsable time.Time `json:"lastUsable,omitzero"`
+	// Zones is missing in what earlier releases have saved.
+	Zones map[string]ZoneLaunches `json:"zones,omitempty"`
+}
+
+// ZoneLaunches is the evidence about new nodes of a group in one zone. It outlasts the CapacityRequests, which are deleted with their gangs.
+type ZoneLaunches struct {
+	// LastUsable is when the newest instance that has become usable was launched.
+	LastUsable time.Time `json:"lastUsable,omitzero"`
+	// LastFailed is when the last purchase was made whose nodes did not become usable.
+	LastFailed time.Time `json:"lastFailed,omitzero"`
+}
+
+// UsableIn returns when the newest instance that has become usable in a zone was launched. The empty zone stands for all.
+func (l Launches) UsableIn(zone string) time.Time {
+	if zone == "" || len(l.Zones) == 0 {
+		return l.LastUsable
+	}
+	return l.Zones[zone].LastUsable
 }
