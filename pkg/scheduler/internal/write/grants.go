@@ -152,8 +152,8 @@ func (gr *grants) grantFor(g *gang.Info, grp *snapshot.Subgroup, r *removal) *wo
 	if gr.Failed[g.ID] && r == nil && !g.Ray.NeedsAllPodsToStart {
 		return nil // Keep the workers, so that the next decision can buy other nodes or evict for them.
 	}
-	if r == nil && (gr.Queues.ByName[g.Queue] == nil || gr.rules.KeepsPurchase(g)) {
-		return nil // Without its pending workers, the gang would no longer need the nodes that were bought for them.
+	if r == nil && (gr.Queues.ByName[g.Queue] == nil || gr.rules.KeepsPurchase(g) || o.AwaitsRoom) {
+		return nil // Without its pending workers, the gang would no longer need the nodes that were bought or emptied for them.
 	}
 	losesNode := func(e facts.Eviction) bool { return e.Gang == g && e.Interrupted }
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerRay && slices.ContainsFunc(gr.Evictions(), losesNode) {
@@ -251,9 +251,9 @@ func (gr *grants) addPossibleReplicas(o *facts.Outcome, grp *snapshot.Subgroup, 
 }
 
 // tryPossibleReplica finds capacity for a replica that Ray's autoscaler has not created. A replica that the Ray program
-// wants may also preempt others, as its pod will. The search for victims is too expensive to run for the other replicas.
+// wants may also preempt others or exchange their nodes, as its pod will. The search for victims is too expensive to run for the other replicas.
 func (gr *grants) tryPossibleReplica(item *queue.Item, isWanted bool) facts.Result {
-	return gr.chooser.Take(item, func(w rules.Way) bool { return rules.Simple(w) && (isWanted || !w.StopsWork()) })
+	return gr.chooser.Take(item, func(w rules.Way) bool { return (rules.Simple(w) || w.Exchanges) && (isWanted || !w.StopsWork()) })
 }
 
 // withoutIdleWorkers lowers a worker group's grant to its minimum if the queue's policy reclaims idle GPUs even when nobody is waiting for
