@@ -103,7 +103,7 @@ func (rn *renewer) obstacleOfPrice(r *renewal, t *trial) plan.NodeObstacle {
 		}
 	}
 	for _, n := range t.nodes {
-		if isFree := n.RunsWork() || (r.buysNothing() && rn.Market.Limits.IsPaidAnyway(n)); !isFree {
+		if !rn.costsNothingMore(n, r) {
 			after += prices.PriceOfNode(n.Node)
 		}
 		if n.Availability == placement.Purchased {
@@ -125,4 +125,11 @@ func (rn *renewer) obstacleOfPrice(r *renewal, t *trial) plan.NodeObstacle {
 	}
 	r.saving = before - after
 	return ""
+}
+
+// costsNothingMore reports whether a destination would be billed without the renewal too. A node whose last pods are leaving would not be.
+func (rn *renewer) costsNothingMore(n *placement.Node, r *renewal) bool {
+	keepsNode := func(p *snapshot.Pod) bool { return (!p.BelongsToNode || p.BlocksNodeRemoval != "") && !p.GoesSoon() }
+	isInUse := slices.ContainsFunc(n.Pods, keepsNode) || slices.Contains(r.emptied, n.Node)
+	return isInUse || (r.buysNothing() && rn.Market.Limits.IsPaidAnyway(n))
 }
