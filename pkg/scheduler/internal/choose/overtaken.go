@@ -85,7 +85,7 @@ func (hs *Holds) overdueBelow(top *queue.Queue) (overdue []*queue.Item) {
 }
 
 // overtakesFromOutside reports whether an item of another queue has to leave room for a gang. Only later and smaller work has to, so that
-// fair shares still decide between equal gangs, and no two gangs wait for each other.
+// fair shares still decide between equal gangs, and no two gangs wait for each other. Work that could stop the gang does not have to either.
 func (hs *Holds) overtakesFromOutside(item, first *queue.Item, top *queue.Queue) bool {
 	q, contested := hs.Queues.Of(item.Gang.Queue), first.Request.Dominant()
 	if q.Name == first.Gang.Queue || !q.IsBelow(top) {
@@ -93,7 +93,7 @@ func (hs *Holds) overtakesFromOutside(item, first *queue.Item, top *queue.Queue)
 	}
 	isLater := item.Unit != nil || item.Gang.Created.After(first.Gang.Created)
 	isSmaller := contested.Of(item.Request) < contested.Of(first.Request)
-	return isLater && isSmaller && !hs.reclaimsFrom(item, first.Gang)
+	return isLater && isSmaller && !hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: first.Gang, Request: first.Request})
 }
 
 // holdFor returns a hold against some rivals, and whether the gang could start if they waited. A rival may still start if it fits beside
@@ -147,7 +147,7 @@ func (hs *Holds) worthAwaiting(first *gang.Info, top *queue.Queue) (ending []*ga
 	from := hs.holdsFrom(first)
 	for _, q := range top.WithDescendants() {
 		for g := range q.Gangs {
-			if g != first && hs.isWorthAwaiting(g, first, from) && !hs.reclaimsFrom(hs.asItem(g), first) {
+			if g != first && hs.isWorthAwaiting(g, first, from) && !hs.reclaimsFrom(g, first) {
 				ending = append(ending, g)
 			}
 		}
@@ -264,23 +264,17 @@ func (hs *Holds) highestLimit(q *queue.Queue) *queue.Queue {
 	return top
 }
 
-// reclaimsFrom reports whether an item of another queue, which has been charged, could stop a waiting gang even if the gang had its own queue
-// to itself. It would be of no use to wait for that item's end, or to keep it from starting.
-func (hs *Holds) reclaimsFrom(item *queue.Item, g *gang.Info) bool {
-	if item.Gang.Queue == g.Queue {
+// reclaimsFrom reports whether a gang of another queue, or its successor, could stop a waiting gang even if that had its own queue to itself.
+// It would be of no use to wait for such a gang to end.
+func (hs *Holds) reclaimsFrom(other, waiting *gang.Info) bool {
+	if other.Queue == waiting.Queue {
 		return false
 	}
 	defer hs.Journal.Rollback(hs.Journal.Checkpoint())
-	own := hs.Queues.Of(g.Queue)
-	hs.Queues.Use(g, own.Finished.Sub(own.Allocated), snapshot.Resources{})
-	return hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: g, Request: g.MissingRequest})
-}
-
-// asItem returns all that a gang uses or has got in this decision.
-func (hs *Holds) asItem(g *gang.Info) *queue.Item {
-	item := &queue.Item{Gang: g, Request: g.Allocated}
-	if o := hs.Outcomes[g]; o != nil {
+	own, item := hs.Queues.Of(waiting.Queue), &queue.Item{Gang: other, Request: other.Allocated}
+	if o := hs.Outcomes[other]; o != nil {
 		item.Request = item.Request.Add(o.Charged())
 	}
-	return item
+	hs.Queues.Use(waiting, own.Finished.Sub(own.Allocated), snapshot.Resources{})
+	return hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: waiting, Request: waiting.MissingRequest})
 }
