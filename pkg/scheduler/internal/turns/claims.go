@@ -85,7 +85,7 @@ func (tu *Turns) satisfy(c rules.Claim, g *gang.Info) {
 		tu.reserveBoughtNodes(g)
 	} else {
 		for item := range tu.ItemsOf(g) {
-			if tu.satisfyItem(c, item) && c != rules.Bought && c != rules.Granted && !tu.HasNoTurn(g) { // The other claims cover only one item.
+			if tu.satisfyItem(c, item) && !tu.coversMore(c, o) {
 				return
 			}
 		}
@@ -97,6 +97,15 @@ func (tu *Turns) satisfy(c rules.Claim, g *gang.Info) {
 	for item := tu.nextAhead(o, 0); item != nil; item = tu.nextAhead(o, item.Unit.Order+1) {
 		tu.scheduleAhead(item, func(w rules.Way) bool { return w == rules.Way{UpTo: placement.Booting, Promised: true} })
 	}
+}
+
+// coversMore reports whether a claim that has served one item also covers the next. The victims of a gang may have left for any of the units
+// that were promised a place.
+func (tu *Turns) coversMore(c rules.Claim, o *facts.Outcome) bool {
+	if c == rules.Vacated && o.HasMinimum {
+		return slices.ContainsFunc(o.Open, func(u *gang.Unit) bool { return tu.HasPromisedPlace(o.Info, u) })
+	}
+	return c == rules.Bought || c == rules.Granted || tu.HasNoTurn(o.Info)
 }
 
 // cannotUseBoughtNodes reports whether none of a gang's pods can use its nodes right now.

@@ -109,7 +109,7 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 			holders = append(holders, o)
 		}
 	}
-	if len(tu.holders)+len(tu.Snapshot.Relocations) == 0 || !mayTakeHeld(item, r) {
+	if len(tu.holders)+len(tu.Snapshot.Relocations) == 0 || !mayTakeHeld(r) {
 		return holders
 	}
 	mayTakeAny := tu.rules.MayStopWork(item)
@@ -134,15 +134,15 @@ func (tu *Turns) movingHolders(item *queue.Item, r *facts.Result) []*facts.Outco
 	})
 }
 
-// mayTakeHeld reports whether an item is a minimum that would otherwise wait or evict.
-func mayTakeHeld(item *queue.Item, r *facts.Result) bool {
+// mayTakeHeld reports whether an item would otherwise wait or evict.
+func mayTakeHeld(r *facts.Result) bool {
 	waits := !r.Holds && r.WaitsForCapacity()
-	return item.Unit == nil && (waits || r.Victims != nil)
+	return waits || r.Victims != nil
 }
 
 // reservedInTheWay returns the nodes that are reserved for gangs which an item could evict as soon as they have started.
 func (tu *Turns) reservedInTheWay(item *queue.Item, r *facts.Result) (nodes []string) {
-	if len(tu.reserver.yielding) == 0 || !mayTakeHeld(item, r) || !tu.rules.MayStopWork(item) {
+	if len(tu.reserver.yielding) == 0 || !mayTakeHeld(r) || !tu.rules.MayStopWork(item) {
 		return nil
 	}
 	for _, h := range tu.reserver.yielding {
