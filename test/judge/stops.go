@@ -31,6 +31,8 @@ type stop struct {
 	awaited []*workload
 	// started has the pods with GPUs that each workload has started since.
 	started map[*workload][]*pod
+	// wasKeptWaiting is true if the victim has not started again at once.
+	wasKeptWaiting bool
 	// others has the work that could have been stopped instead.
 	others []candidate
 }
@@ -77,16 +79,17 @@ func (s *stop) isRenewal() bool {
 // followStops notes who has just started, and judges the stops whose outcome is known.
 func (j *Guarantees) followStops(steps []*step) {
 	j.stops = slices.DeleteFunc(j.stops, func(s *stop) bool {
+		age := j.since(s.after.Now)
 		for _, step := range steps {
-			if pods := only(step.pods, holdsGPUs); len(pods) > 0 && j.workloadOf(pods[0]) != nil {
+			if pods := only(step.pods, holdsGPUs); len(pods) > 0 && j.workloadOf(pods[0]) != nil && age <= handoverWithBoot {
 				w := j.workloadOf(pods[0])
 				s.started[w] = append(s.started[w], pods...)
 			}
 		}
-		if len(s.startedBy(s.preemptors)) > 0 {
+		s.wasKeptWaiting = s.wasKeptWaiting || age >= handoverTime && !s.isBack()
+		if s.isPreemption() {
 			s.victim.preemptedAt = s.after.Now
 		}
-		age := j.since(s.after.Now)
 		isOver := age >= handoverWithBoot || age >= handoverTime && s.isBack()
 		if isOver {
 			j.judgeStop(s)
@@ -100,6 +103,13 @@ func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
 		pods = append(pods, s.started[w]...)
 	}
 	return pods
+}
+
+// isPreemption reports whether work with the right to stop the victim has started in its place. That work may have used other nodes, and only
+// the victim's room in a limit, but the victim cannot have come back at once then.
+func (s *stop) isPreemption() bool {
+	started := s.startedBy(s.preemptors)
+	return len(started) > 0 && (s.wasKeptWaiting || slices.ContainsFunc(started, s.isOnItsNodes))
 }
 
 // isBack reports whether the victim has started again.
@@ -116,7 +126,7 @@ func (j *Guarantees) judgeStop(s *stop) {
 	}
 	switch {
 	case s.isRenewal() && s.isBack():
-	case len(s.startedBy(s.preemptors)) > 0:
+	case s.isPreemption():
 		j.checkChoice(s, s.preemptors)
 	case isMovedAside:
 		j.checkChoice(s, s.movers)

@@ -61,7 +61,7 @@ func (j *Guarantees) checkChoice(s *stop, takers []*workload) {
 		return
 	}
 	isForOtherQueues := !slices.ContainsFunc(takers, func(taker *workload) bool { return taker.queue == w.queue })
-	isMove := len(s.startedBy(s.preemptors)) == 0
+	isMove := !s.isPreemption()
 	borrowed := s.after.borrowedBy(own) + total(s.pods, gpusOf)
 	leavesTooLittle := isForOtherQueues && !isMove && s.after.borrowedBy(own) < -rounding
 	loss := total(s.pods, gpusOf) * s.lostTime.Hours()
