@@ -8,7 +8,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
-	"github.com/capmgr/capmgr/test/judge"
 )
 
 const (
@@ -115,9 +114,7 @@ func TestJudgeObjectsToPlantedFaults(t *testing.T) {
 			s := story(t, config, cluster+c.cluster, c.later, before)
 			c.fault(t, s)
 			play(t, s, c.after)
-			if !slices.ContainsFunc(s.guarantees.Violations, func(v judge.Violation) bool { return v.Rule == c.rule }) {
-				t.Errorf("the judge accepts this history:\n%s", s.guarantees.Timeline)
-			}
+			expectViolation(t, s, c.rule)
 		})
 	}
 }
