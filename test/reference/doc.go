@@ -16,7 +16,7 @@
 //   - judge.go and decision.go have the properties, and history.go remembers earlier plans for them.
 //   - rights.go and harm.go check that evictions are permitted and take the right victims.
 //   - prices.go and emptynodes.go check what is bought and what stays billed.
-//   - order.go checks priorities and reservations.
+//   - order.go checks priorities and reservations, and quotas.go that a team gets and keeps its quota.
 //   - waste.go tells violations from the waste that is only counted.
 //   - statuses.go checks the numbers in statuses, with the checks in podfacts.go, queuefacts.go and nodefacts.go.
 //   - shortcuts.go is the one check that runs the decision itself: once more, without its caches and classes.

@@ -201,10 +201,12 @@ func (j *Judge) checkDecision(d *decision) {
 		d.checkNecessary(e)
 		d.checkEnough(e)
 		d.checkQuotaOfVictim(e)
+		d.checkKeepsQuota(e)
 		d.checkSmallerLoss(e)
 	}
 	for _, g := range d.gangs {
 		d.checkPriorities(g)
+		d.checkOwnerFirst(g)
 		d.checkReservation(g)
 	}
 	d.checkRights()

@@ -77,7 +77,8 @@ func (d *decision) mayBeReclaim(e eviction, gone []*pod) bool {
 		return false
 	}
 	rival := theirs[len(theirs)-1]
-	used, held := d.mostUsage(rival, gone), sum(e.gang.running())
+	// Neither finished work nor capacity that is only promised to the queue may make its running work a victim.
+	used, held := d.usage(rival, without(d.running, gone)), sum(e.gang.running())
 	for _, request := range e.beneficiary.nextRequests() {
 		withinQuota, withinShare := d.mayStayWithin(mine, request, quotasOf), d.mayStayWithin(mine, request, d.sharesOf)
 		if withinQuota && request.gpu > 0 && e.gang.blocksGPUNode() && !isWithinFiniteQuota(theirs[0], held, d.mostUsage(theirs[0], gone)) {
