@@ -20,15 +20,19 @@ type Month struct {
 	Forecast map[string]snapshot.Dollars
 }
 
+// shortestAverage is the least time over which the spending of a new ledger is averaged. A job of a few hours then does not pass for the
+// rate of a whole month, and a team that keeps spending too fast is still warned within its first days.
+const shortestAverage = 3 * Day
+
 // Month returns the spending in the current month. The call is cheap.
 func (l *Ledger) Month() Month {
 	start := startOfMonth(l.AsOf)
 	m := Month{Start: start, End: start.AddDate(0, 1, 0), ToDate: map[string]snapshot.Dollars{}, Forecast: map[string]snapshot.Dollars{}}
 	m.OfDescendants = map[string]snapshot.Dollars{}
 
-	// A whole week evens out weekends. The first minutes of a new ledger say little, so they count as at least an hour.
+	// A whole week evens out weekends.
 	week, recent := l.today.Start.Add(-7*Day), map[string]snapshot.Dollars{}
-	ahead := m.End.Sub(l.AsOf).Hours() / max(1, l.AsOf.Sub(later(week, l.Since)).Hours())
+	ahead := m.End.Sub(l.AsOf).Hours() / max(shortestAverage, l.AsOf.Sub(later(week, l.Since))).Hours()
 
 	for _, d := range l.recentDays() {
 		for queue, sums := range d.queues {
