@@ -82,13 +82,15 @@ func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
 		text = "that the subnet" + zone + " has no free IP addresses"
 	case snapshot.NoSpotRole:
 		text = "that the account lacks the service-linked role for Spot instances"
-	case snapshot.Throttled:
-		text = "too many API calls"
+	}
+	text = provider + " reports " + text
+	if f.Cause == snapshot.Throttled { // This cause also stands for an internal error of the cloud, and for a Karpenter that does not run.
+		text = "a launch was throttled or got no answer"
 	}
 	if f.Count > 1 {
 		text += fmt.Sprintf(", %d times in a row", f.Count)
 	}
-	return provider + " reports " + text
+	return text
 }
 
 // refusalAdvice says who can help if the cloud will keep refusing the nodes of an offer. It is empty if waiting may be enough.

@@ -26,7 +26,7 @@ func TestUnavailability(t *testing.T) {
 		{unavailable(scaling.Available), ""},
 		{unavailable(scaling.NotObserved), "access denied"},
 		{unavailable(scaling.UnknownType), "its instance type is not known yet"},
-		{refused(g5, snapshot.Throttled, 1), "the cloud reports too many API calls"},
+		{refused(g5, snapshot.Throttled, 1), "a launch was throttled or got no answer"},
 		{refused(g5, snapshot.QuotaExceeded, 1), "the cloud reports an exceeded account quota for on-demand g5.xlarge"},
 		{
 			refused(g5, snapshot.InsufficientCapacity, 8),

@@ -48,7 +48,7 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	case plan.NodeLeftOver:
 		return message.Plain("the cloud launched only a part of a purchase, and no workload can use that part")
 	case plan.NodeNotRegistered:
-		return message.Format("not registered within %s of its launch", g.ProvisionTimeout)
+		return message.Format("its node was deleted, or did not register within %s of the launch", g.ProvisionTimeout)
 	case plan.NodeUnusable:
 		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeHung:

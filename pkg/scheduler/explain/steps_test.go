@@ -49,7 +49,7 @@ func TestReasonsOfTerminations(t *testing.T) {
 	for cause, want := range map[plan.Cause]string{
 		plan.NodeIdle:            "idle for 5m",
 		plan.NodeOrphaned:        "launched for vision/serve-1, which no longer exists, and not registered after 5m",
-		plan.NodeNotRegistered:   "not registered within 15m of its launch",
+		plan.NodeNotRegistered:   "its node was deleted, or did not register within 15m of the launch",
 		plan.NodeUnusable:        "not usable: advertises no GPUs",
 		plan.NodeCordoned:        "cordoned and empty, and work waits for its replacement",
 		plan.NodeGivesWay:        "empty, and it counts against a scaling limit for which work waits",
