@@ -21,8 +21,8 @@ type Backoff struct {
 const SpotInterrupted = "SpotInterrupted"
 
 const (
-	// capacityPause is the pause after the cloud has run out of capacity, as in Karpenter. It does not grow, because capacity can return at
-	// any time and a refused launch costs nothing.
+	// capacityPause is the pause after the cloud has run out of capacity or quota, as in Karpenter. It does not grow, because both can return
+	// at any time and a refused launch costs nothing.
 	capacityPause = 3 * time.Minute
 	// interruptionPause is the pause after a Spot interruption. New instances from the same pool would be the next ones to be interrupted.
 	interruptionPause = 10 * time.Minute
@@ -77,16 +77,14 @@ func pauseAfter(f snapshot.LaunchFailure) time.Duration {
 	case snapshot.InsufficientCapacity, snapshot.NodeGroupFull:
 		return capacityPause
 	case snapshot.QuotaExceeded:
-		// The quota may be used up only by instances that are shutting down, so the first retries come quickly.
-		pause := backoff.Doubling{First: time.Minute, Max: time.Hour}.After(max(1, f.Count))
 		// The launched instances are terminated again, and count against the quota until they are gone. If the quota is still too small then,
 		// the next pause leaves time for a smaller launch.
 		if f.Launched > 0 && f.Count > 1 {
-			return max(pause, shutdownTime+returnTime)
+			return shutdownTime + returnTime
 		} else if f.Launched > 0 {
-			return max(pause, shutdownTime)
+			return shutdownTime
 		}
-		return pause
+		return capacityPause
 	case snapshot.SubnetFull, snapshot.NoSpotRole:
 		// A refusal costs nothing, so a repair is noticed soon. This outlasts the pauses of simultaneous launches, which Karpenter refuses
 		// without naming the cause.

@@ -68,7 +68,7 @@ func TestLaunchBackoff(t *testing.T) {
 			func(c *state.Cache) {
 				c.AssumeRequest(request("x", "g5-a", 2, ago(time.Minute), withLaunchFailure("g5-a", quota, noon)))
 			},
-			backoffs{"g5-a": time.Minute, "g5-a2": time.Minute, "g5-b": time.Minute},
+			backoffs{"g5-a": 3 * time.Minute, "g5-a2": 3 * time.Minute, "g5-b": 3 * time.Minute},
 		},
 		"quota of another size": {
 			func(c *state.Cache) {

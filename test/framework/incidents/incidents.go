@@ -131,8 +131,8 @@ func stuckDrain(c *cluster) {
 
 func accountQuota(c *cluster) {
 	c.addGang("llama", "speech", 2, 4, 41*time.Minute)
-	c.refuse(c.NodeGroups[0], snapshot.QuotaExceeded, 9*time.Minute)
-	c.NodeGroups[0].LaunchFailures[0].Count = 5 // The pause has grown to 16 minutes.
+	c.refuse(c.NodeGroups[0], snapshot.QuotaExceeded, time.Minute)
+	c.NodeGroups[0].LaunchFailures[0].Count = 11
 }
 
 func fitsNowhere(c *cluster) {
