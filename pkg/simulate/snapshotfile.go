@@ -76,10 +76,15 @@ type nodeGroupFile struct {
 
 // Write writes the snapshot as JSON, with one object per line. It leaves out the fields that may contain secrets.
 func (s *ClusterSnapshot) Write(out io.Writer, scheme *runtime.Scheme) error {
-	s, err := s.withoutSecrets()
+	shared, err := s.withoutSecrets()
 	if err != nil {
 		return err
 	}
+	return shared.WriteComplete(out, scheme)
+}
+
+// WriteComplete leaves nothing out. It is for the playground, whose commands must give the same answers as its page.
+func (s *ClusterSnapshot) WriteComplete(out io.Writer, scheme *runtime.Scheme) error {
 	configuration, err := json.Marshal(s.Config)
 	if err != nil {
 		return fmt.Errorf("encode the configuration: %w", err)
@@ -151,6 +156,7 @@ func encode(o runtime.Object, scheme *runtime.Scheme) (json.RawMessage, error) {
 		if err != nil {
 			return nil, fmt.Errorf("encode %T: %w", o, err)
 		}
+		o = o.DeepCopyObject()
 		o.GetObjectKind().SetGroupVersionKind(kinds[0])
 	}
 	text, err := json.Marshal(o)
