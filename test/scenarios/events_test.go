@@ -104,7 +104,7 @@ var events = map[string]struct {
 	"judge-to-the-end": {0, ": complete the running workloads one by one, and let the reference judge each state of rest",
 		judgeToTheEnd},
 
-	"judge-guarantees":      {0, ": let the judge check all five guarantees during pass; it always checks the limits", judgeGuarantees},
+	"judge-guarantees":      {0, ": let the judge check all six guarantees during pass; it always checks the limits", judgeGuarantees},
 	"quiet-day":             {0, ": tell the judge that nothing more happens, so the cluster must come to rest", quietDay},
 	"run-job":               {3, "FILE [brittle-]training|tasks DURATION: create the RayJob of that name, which ends after that much work", runJob},
 	"mishap":                {3, "KIND PATTERN N: a key of mishaps strikes the Nth of the running pods whose names match", mishap},
