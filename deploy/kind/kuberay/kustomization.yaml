@@ -14,6 +14,7 @@ patches:
           containers:
           - name: kuberay-operator
             env:
+            - {name: RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS, value: "3600"}
             # Simulated Ray heads have no dashboards. cloud.yaml runs one for all of them.
             - {name: HTTP_PROXY, value: "http://ray-dashboards.capmgr-system:8265"}
           nodeSelector: {node-role.kubernetes.io/control-plane: ""}

@@ -70,6 +70,20 @@ func (p program) flag(name string) string {
 	return ""
 }
 
+// variable returns the value of an environment variable, or "" if it is not set. A value from another object is only known to exist.
+func (p program) variable(name string) string {
+	for _, v := range p.container.Env {
+		switch {
+		case v.Name != name:
+		case v.ValueFrom != nil:
+			return "unknown"
+		default:
+			return v.Value
+		}
+	}
+	return ""
+}
+
 // readConfig decodes every file in the ConfigMaps that a program mounts into the same value.
 func (d *Doctor) readConfig(ctx context.Context, p program, into any) error {
 	for _, volume := range p.deployment.Spec.Template.Spec.Volumes {

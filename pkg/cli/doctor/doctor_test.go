@@ -135,6 +135,9 @@ func newDeployment(name, image string, args ...string) *appsv1.Deployment {
 	d := &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{Namespace: "default", Name: name},
 		Spec: appsv1.DeploymentSpec{Template: podTemplate(name, image, args...)}}
 	d.Status.AvailableReplicas = 1
+	if name == "kuberay-operator" {
+		d.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: headTimeoutVariable, Value: "3600"}}
+	}
 	return d
 }
 
@@ -385,6 +388,9 @@ func TestMistakes(t *testing.T) {
 		},
 		"limits for no queue": {remove("queue/team-a"), Warning,
 			"queue/team-a: is in the configuration and does not exist", "queues.team-a"},
+		"KubeRay gives up on heads": {func(s *setup) {
+			s.objects["deployment/kuberay-operator"].(*appsv1.Deployment).Spec.Template.Spec.Containers[0].Env = nil
+		}, Info, "if its head is gone for five minutes", "--reuse-values --set-string 'env[0].name=RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS"},
 		"no KubeRay": {remove("deployment/kuberay-operator"), Error,
 			"KubeRay operator is not installed", "helm install kuberay-operator"},
 		"KubeRay does not run": {func(s *setup) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	admissionregistrationv1 "k8s.io/api/admissionregistration/v1"
@@ -21,6 +22,10 @@ import (
 const (
 	// batchScheduler is the value of KubeRay's --batch-scheduler flag that makes KubeRay set the scheduler name and the queue on pods.
 	batchScheduler = "kai-scheduler"
+
+	// headTimeoutVariable says for how many seconds KubeRay waits for a head that does not answer.
+	headTimeoutVariable = "RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS"
+	setHeadTimeout      = " --set-string 'env[0].name=" + headTimeoutVariable + ",env[0].value=3600'"
 
 	installKubeRay = "helm install kuberay-operator kuberay/kuberay-operator --version 1.8.0"
 )
@@ -39,7 +44,7 @@ func (d *Doctor) checkKubeRay(ctx context.Context) ([]Finding, error) {
 	operators = slices.DeleteFunc(operators, func(p program) bool { return p.container.Name != "kuberay-operator" })
 	if len(operators) == 0 {
 		return []Finding{
-			{Severity: Error, Message: "the KubeRay operator is not installed", Remedy: installKubeRay + setName},
+			{Severity: Error, Message: "the KubeRay operator is not installed", Remedy: installKubeRay + setName + setHeadTimeout},
 		}, nil
 	}
 	operator := operators[0]
@@ -67,9 +72,25 @@ func (d *Doctor) checkKubeRay(ctx context.Context) ([]Finding, error) {
 		f.Message = fmt.Sprintf("uses the batch scheduler %s, which is not in schedulerNames of the configuration",
 			scheduler)
 	default:
-		return nil, nil
+		return checkHeadTimeout(operator), nil
 	}
 	return []Finding{f}, nil
+}
+
+// checkHeadTimeout mentions that KubeRay gives up on a job sooner than its head can get a new node. It has done so since version 1.7.
+func checkHeadTimeout(operator program) []Finding {
+	pinned := chartVersion(operator.container.Image)
+	if operator.variable(headTimeoutVariable) != "" || strings.HasPrefix(pinned, " --version 1.6.") {
+		return nil
+	}
+	return []Finding{{
+		Severity: Info,
+		Object:   operator.String(),
+		Message:  "fails a RayJob for good, whatever its backoffLimit is, if its head is gone for five minutes, as after the loss of a node",
+		Remedy: fmt.Sprintf("Add %s=3600 to the value env of its chart. If that value is empty, run: "+
+			"helm upgrade kuberay-operator kuberay/kuberay-operator%s --namespace %s --reuse-values%s",
+			headTimeoutVariable, pinned, operator.deployment.Namespace, setHeadTimeout),
+	}}
 }
 
 // chartVersion returns the Helm flag that pins the chart to the version of a KubeRay image, so that changing a value does not

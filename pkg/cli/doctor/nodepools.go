@@ -96,7 +96,8 @@ func (d *Doctor) checkNodePools(ctx context.Context) ([]Finding, error) {
 			findings = slices.Concat(findings, CheckNodePool(pool, g.NodeGroup), CheckReservations(ctx, d.Karpenter, pool, observed), d.tryNodeClaim(ctx, g))
 		}
 	}
-	return findings, err
+	notices, noticesErr := d.checkKarpenterNotices(ctx)
+	return append(findings, notices...), errors.Join(err, noticesErr)
 }
 
 // CheckNodePool returns what a user should know about a NodePool, judging by one of its node groups.
