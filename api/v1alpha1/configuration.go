@@ -119,7 +119,8 @@ type Scheduling struct {
 	FailedStartTimeout *metav1.Duration `json:"failedStartTimeout,omitempty"`
 
 	// UnreadyNodeTimeout is how long a node of a node group may be not ready before capmgr terminates it together with
-	// its pods. With 0s, such a node is only reported. Default: 30m.
+	// its pods. With 0s, such a node is only reported. If you leave it unset, a node goes sooner when all its pods have been
+	// deleted and their replacements wait for it. Default: 30m.
 	UnreadyNodeTimeout *metav1.Duration `json:"unreadyNodeTimeout,omitempty"`
 
 	// QueueOrder is the order in which capmgr tries gangs that have the same queue and priority. FIFO tries them in the

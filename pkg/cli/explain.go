@@ -122,6 +122,7 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 		return err
 	}
 	manager.withAllNames(cmd.Context(), statuses)
+	addLastErrors(cmd.Context(), c, statuses)
 	return printWithRequests(cmd.Context(), PrinterOf(cmd, time.Now()), c, flags.userNamespace(), statuses)
 }
 

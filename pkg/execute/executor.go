@@ -241,11 +241,13 @@ func (e *Executor) attempt(key string, step func() error) (wait time.Duration, e
 // Reconcile starts the work that is driven by the cache and needs no plan. It continues what a previous leader or a failed
 // attempt has left unfinished, and removes what is no longer needed.
 func (e *Executor) Reconcile(ctx context.Context) {
+	e.logLosses()
 	e.requests.deleteExpired(ctx)
 	e.store.saveIfChanged(ctx)
 	e.conflicts.clearEnded(ctx)
 	e.protector.reconcile(ctx)
 	e.suspender.clearAnnotations(ctx)
+	e.nets.saveErrors(ctx)
 	e.suspender.recreateDeletedClusters(ctx)
 	e.holders.deleteUnused(ctx)
 	if !e.launcher.hasOrphanLaunch() { // Without its request, we cannot tell which node group a launch is changing.

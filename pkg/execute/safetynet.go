@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/util/retry"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/state"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
@@ -42,6 +44,31 @@ func (w *netWriter) secure(ctx context.Context, p *plan.Plan) (steps []plan.Step
 		errs = errors.Join(errs, fmt.Errorf("raise backoffLimit of %s: %w", guess.Job, err))
 	}
 	return steps, errs
+}
+
+// saveErrors writes the errors of the jobs that run again to their annotations.
+func (w *netWriter) saveErrors(ctx context.Context) {
+	for _, e := range w.cache.UnsavedJobErrors() {
+		w.tasks.start("last error "+e.Job.UID, func() {
+			if err := w.saveError(ctx, e); err != nil && !isStale(err) && !isFailedTest(err) && ctx.Err() == nil {
+				// The answer of the API server is left out, because it may quote the annotation.
+				w.log.Error(nil, "Failed to save the error of a RayJob", "job", e.Job.String(), "reason", string(apierrors.ReasonForError(err)))
+			}
+		})
+	}
+}
+
+func (w *netWriter) saveError(ctx context.Context, e state.JobError) error {
+	u, err := w.ray.read(ctx, e.Job)
+	if err != nil {
+		return err
+	}
+	var p jsonPatch
+	if p.annotate(u.GetAnnotations(), map[string]string{v1alpha1.LastErrorAnnotation: e.LastLine}); len(p) == 0 {
+		return nil
+	}
+	_, err = w.ray.patch(ctx, u, p)
+	return err
 }
 
 func (w *netWriter) write(ctx context.Context, guess plan.Guess) error {

@@ -28,6 +28,32 @@ func (c jobPatchFailer) Patch(ctx context.Context, o client.Object, p client.Pat
 	return c.Client.Patch(ctx, o, p, options...)
 }
 
+// TestErrorOfRetriedJobIsKept lets KubeRay clear the error before the executor has seen it.
+func TestErrorOfRetriedJobIsKept(t *testing.T) {
+	const line = "KeyError: 'label'"
+	s, job := newRayEnv(t, rayCluster(1)), rayJob()
+	job.Labels, job.Spec.RayClusterSpec = map[string]string{v1alpha1.QueueLabel: "q"}, &rayCluster(1).Spec
+	if err := s.client.Create(t.Context(), job); err != nil {
+		t.Fatal(err)
+	}
+	retrying := job.DeepCopy()
+	retrying.Status.JobDeploymentStatus, retrying.Status.Message = rayv1.JobDeploymentStatusRetrying, "Traceback\n  train()\n"+line+"\n"
+	s.Cache.RayJobs().OnAdd(retrying, false)
+	s.Cache.RayJobs().OnUpdate(retrying, job.DeepCopy())
+	s.Cache.Advance(noon)
+	s.Reconcile(t.Context())
+	s.Wait()
+	if err := s.client.Get(t.Context(), client.ObjectKeyFromObject(job), job); err != nil {
+		t.Fatal(err)
+	}
+	if got := job.Annotations[v1alpha1.LastErrorAnnotation]; got != line {
+		t.Errorf("got the annotation %q, want %q", got, line)
+	}
+	if s.Cache.RayJobs().OnUpdate(retrying, job); len(s.Cache.UnsavedJobErrors()) > 0 {
+		t.Error("the error would be written again")
+	}
+}
+
 func TestNoGuessWithoutSafetyNet(t *testing.T) {
 	ref := snapshot.ObjectRef{APIVersion: "ray.io/v1", Kind: "RayJob", Namespace: "ml", Name: "job", UID: "job-uid"}
 	p := &plan.Plan{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // If a kubelet hangs, its pods never finish terminating, and most controllers do not replace them. Only the end of the instance helps.
@@ -46,5 +47,45 @@ func (h HungNodes) TerminationOf(n *snapshot.Node) time.Time {
 	if g := h.snapshot.NodeGroup(n.Group); g == nil || !MayShrink(g) || isProtected {
 		return time.Time{}
 	}
-	return n.NotReadySince.Add(timeout)
+	return times.Earliest(n.NotReadySince.Add(timeout), h.blocksSince(n))
+}
+
+// blocksSince returns from when a node only holds up the replacement of its pods, or zero if it does not. Kubernetes has then given up all
+// of them, so they would be stopped even if the node recovered.
+func (h HungNodes) blocksSince(n *snapshot.Node) (since time.Time) {
+	for _, p := range n.Pods {
+		switch {
+		case p.BelongsToNode:
+		case p.TerminatesBy.IsZero():
+			return time.Time{}
+		default: // A controller that does not wait for the pod to go needs a moment to create its successor.
+			since = times.Latest(since, p.TerminatesBy.Add(min(0, snapshot.PodCreationTimeout-p.GracePeriod)))
+		}
+	}
+	if !h.snapshot.Scheduling.EndsBlockingNodes || !slices.ContainsFunc(n.Pods, h.holdsUpSuccessor) {
+		return time.Time{}
+	}
+	return since
+}
+
+// holdsUpSuccessor reports whether the workload of a deleted pod wants another one, and has not created it.
+func (h HungNodes) holdsUpSuccessor(p *snapshot.Pod) bool {
+	s := h.snapshot
+	if g := s.Gang(p.Gang); g != nil && g.Suspended {
+		return g.Ray.SuspendedByCapmgr
+	}
+	for workload, loss := range s.Losses {
+		if !loss.Has(p.UID) {
+			continue
+		}
+		var successors []*snapshot.Pod
+		for _, g := range s.Gangs {
+			if g.ReplacedBy() == workload {
+				successors = append(successors, slices.DeleteFunc(slices.Clone(g.Members), func(o *snapshot.Pod) bool { return o.Node != "" })...)
+			}
+		}
+		_, open := loss.Split(successors)
+		return open.Has(p.UID)
+	}
+	return false
 }

@@ -120,7 +120,10 @@ func (b *gangBuilder) errorOf(p *snapshot.Pod) containers.Error {
 	}
 	// A sidecar can keep a pod alive whose program has failed. KubeRay replaces such a pod, which observeExit follows.
 	e := containers.ExitOf(p.Object)
-	if e.Container != "" && e.Container == p.Object.Spec.Containers[0].Name && b.pods.byUID[types.UID(p.UID)].ownerKind != "RayCluster" {
+	isRayPod := b.pods.byUID[types.UID(p.UID)].ownerKind == "RayCluster"
+	hasLostProgram := !isRayPod && e.Container != "" && e.Container == p.Object.Spec.Containers[0].Name
+	// In SidecarMode, the job is submitted before its workers run. KubeRay does not notice if it fails then, and waits for ever.
+	if hasLostProgram || (isRayPod && e.Container == ray.SubmitterContainer) {
 		return containers.Error{PodError: e}
 	}
 	return containers.Error{}

@@ -45,6 +45,13 @@ func (h *history) RecordRefusedNet(job snapshot.GangID, until time.Time, why str
 	h.changeGang(job, func(r *memory.Gang) { r.NetRefusal = memory.NetRefusal{Until: until, Message: why} })
 }
 
+// TakeNewLosses returns the losses that have been noticed since the last call.
+func (h *history) TakeNewLosses() []memory.NewLoss {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.memory.TakeNewLosses()
+}
+
 // RecordResume records that capmgr resumed a suspended gang.
 func (h *history) RecordResume(gang snapshot.GangID, at time.Time) {
 	h.changeGang(gang, func(r *memory.Gang) { r.ResumedAt = at })

@@ -14,9 +14,15 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	snap.SystemNamespace = config.LeaderElection.Namespace
 	snap.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
 	snap.ChargesOnlyRequests = !ptr.Deref(config.Pricing.ChargeWholeNodes, true)
+	for _, g := range config.NodeGroups {
+		if g.Provider == v1alpha1.ProviderAWS && config.AWS.InterruptionQueue == "" {
+			snap.GroupsWithoutNotices = append(snap.GroupsWithoutNotices, g.Name)
+		}
+	}
 	scheduling := &snap.Scheduling
 	scheduling.KeepsOutdatedNodes = config.Scheduling.KeepOutdatedNodes
 	scheduling.UnreadyNodeTimeout = ptr.Deref(duration(config.Scheduling.UnreadyNodeTimeout), defaultUnreadyNodeTimeout)
+	scheduling.EndsBlockingNodes = config.Scheduling.UnreadyNodeTimeout == nil
 	if consolidation := config.Scheduling.Consolidation; consolidation != nil {
 		scheduling.MinConsolidationPrice = snapshot.Dollars(consolidation.MinNodeHourlyCost)
 	}

@@ -41,6 +41,9 @@ type rayCache struct {
 	jobsBySelector index[types.NamespacedName]
 	// submittersByJob holds the batch Jobs, by the RayJob that they submit.
 	submittersByJob index[types.UID]
+
+	// unsavedErrors has the errors of retried RayJobs that are not in their annotations yet.
+	unsavedErrors map[types.UID]JobError
 }
 
 func newRayCache(t *tracker, s *settings, owners *ownerCache, heads *headCache) *rayCache {
@@ -58,6 +61,7 @@ func newRayCache(t *tracker, s *settings, owners *ownerCache, heads *headCache) 
 		clustersByService: index[types.UID]{},
 		jobsBySelector:    index[types.NamespacedName]{},
 		submittersByJob:   index[types.UID]{},
+		unsavedErrors:     map[types.UID]JobError{},
 	}
 }
 
@@ -128,6 +132,7 @@ func (c *rayCache) removeCluster(rc *rayv1.RayCluster) {
 
 func (c *rayCache) setRayJob(j *rayv1.RayJob) {
 	c.jobs[j.UID] = j
+	c.noteError(j)
 	if cluster, selects := selectedCluster(j); selects {
 		c.jobsBySelector.add(cluster, j.UID)
 	}
@@ -136,6 +141,7 @@ func (c *rayCache) setRayJob(j *rayv1.RayJob) {
 
 func (c *rayCache) removeRayJob(j *rayv1.RayJob) {
 	delete(c.jobs, j.UID)
+	delete(c.unsavedErrors, j.UID)
 	if cluster, selects := selectedCluster(j); selects {
 		c.jobsBySelector.remove(cluster, j.UID)
 	}

@@ -120,6 +120,7 @@ func (b *rayGangBuilder) rayJobGang(j *rayv1.RayJob, rc *rayv1.RayCluster, membe
 	g.Ray.SuspendedByCapmgr = j.Spec.Suspend && (isSuspendedByCapmgr(j) || createdSuspended)
 	g.Ray.SuspendedFor = suspendedFor(g, j)
 	g.Ray.Net = ray.SafetyNetOf(j, settings.Annotations)
+	g.Ray.Net.HasDeadline = j.Spec.ActiveDeadlineSeconds != nil
 	setUndoneSuspension(g, j)
 	switch {
 	case isSuspendable(j):

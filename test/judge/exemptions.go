@@ -57,9 +57,10 @@ func (j *Limits) lossesOf(s *step) []*loss {
 	return only(j.losses, func(l *loss) bool { return l.belongsTo(s.workload) && !l.isReplaced })
 }
 
-// restoresService reports whether a step gives a service its lost pods back, which no slip in a Queue may prevent.
-func (j *Limits) restoresService(s *step) bool {
-	return slices.ContainsFunc(j.lossesOf(s), func(l *loss) bool { return hasVersions(l.workload) })
+// restoresLoss reports whether a step gives a workload its lost pods back, which no limit of its queue may prevent. A job that capmgr has
+// stopped on a sound node is new work.
+func (j *Limits) restoresLoss(s *step) bool {
+	return slices.ContainsFunc(j.lossesOf(s), func(l *loss) bool { return hasVersions(l.workload) || !l.isByCapmgr || !l.isOnSoundNode() })
 }
 
 // lostAbove returns the pods that a workload has lost while its queue used more than it may now, which means that the limit was lowered.
@@ -88,7 +89,7 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 	}
 	credit := j.credit(l.queue, s)
 	addsNoMore := func(m measure) bool { return m.sum(credit) > 0 && m.sum(with)-m.sum(without) <= m.sum(credit)+rounding }
-	return addsNoMore(l.measure) || j.restoresService(s) && addsNoMore(dollars) || j.helpsRunningGPUs(s)
+	return addsNoMore(l.measure) || j.restoresLoss(s) && addsNoMore(dollars) || j.helpsRunningGPUs(s)
 }
 
 // mayStart reports whether pods use only nodes that are paid for anyway, or whether capmgr has bought nodes or stopped victims for them.

@@ -3,7 +3,7 @@ package judge
 import rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 
 // checkJob objects if a RayJob fails for good in an attempt from which capmgr has taken a worker, or which has lost one on a Spot node that
-// capmgr chose.
+// capmgr chose. A node that ends without a notice counts as broken.
 func (j *Guarantees) checkJob(w *workload, isByCapmgr bool) {
 	job, isJob := w.Object.(*rayv1.RayJob)
 	if !isJob {
@@ -13,7 +13,7 @@ func (j *Guarantees) checkJob(w *workload, isByCapmgr bool) {
 		switch {
 		case isByCapmgr && p.isOnSoundNode():
 			w.disturbance = "capmgr stopped " + p.Name
-		case p.isOnSpotUnasked() && !p.isOnSoundNode():
+		case p.isOnSpotUnasked() && p.machine.hasNotice():
 			w.disturbance = "it lost " + p.Name + ", which capmgr had put on a Spot node"
 		}
 	}

@@ -150,7 +150,7 @@ func (j *Limits) checkRates(s *step) {
 	}
 	check("", j.now.Config.Limits.MaxNewNodesPerHour)
 	for _, settings := range j.now.scalingOf(s.queue) {
-		if !settings.isAnnotation || !j.restoresService(s) {
+		if !settings.isAnnotation || !j.restoresLoss(s) {
 			check(settings.queue, settings.MaxNewNodesPerHour)
 		}
 	}

@@ -87,11 +87,11 @@ func (w *workload) awaitsMoreThanItHad() bool {
 	return needed > w.place.had || isLastAttempt && w.place.wasOnSpot
 }
 
-// placeAfterLoss returns nil for a job that has failed by itself within its first hour.
+// placeAfterLoss returns nil for a job other than a RayJob that has failed by itself within its first hour.
 func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 	isSound := func(p *pod) bool { return p.isOnSoundNode() && j.now.byUID[p.UID] != nil }
 	failedByItself := !isByCapmgr && count(w.stopped, isSound) == len(w.stopped) && !slices.ContainsFunc(w.pods, (*pod).runs)
-	if failedByItself && j.since(w.workingSince) < time.Hour {
+	if _, isRayJob := w.Object.(*rayv1.RayJob); !isRayJob && failedByItself && j.since(w.workingSince) < time.Hour {
 		return nil
 	}
 	var kept *place

@@ -201,8 +201,11 @@ func (p *pod) belongsTo(workload types.UID) bool { return p.workload.GetUID() ==
 // isUsable is false for a node that has not joined, has failed or is about to go.
 func (i Instance) isUsable() bool {
 	n := i.Node
-	return n != nil && !n.Spec.Unschedulable && n.DeletionTimestamp == nil &&
-		!slices.ContainsFunc(n.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint }) && isReadyNode(n)
+	return n != nil && !n.Spec.Unschedulable && n.DeletionTimestamp == nil && !i.hasNotice() && isReadyNode(n)
+}
+
+func (i Instance) hasNotice() bool {
+	return i.Node != nil && slices.ContainsFunc(i.Node.Spec.Taints, func(t corev1.Taint) bool { return t.Key == v1alpha1.InterruptionTaint })
 }
 
 func isReadyNode(n *corev1.Node) bool {

@@ -110,21 +110,17 @@ func TestPlaceEnds(t *testing.T) {
 	}
 }
 
-func TestOnlySomeRetriesKeepTheirPlace(t *testing.T) {
-	for before, keeps := range map[string]bool{"pass 1m": false, "pass 1h": true, "delete POD; pass 2m": true} {
-		want := "expect-bound rival 1"
-		if keeps {
-			want = "expect-on work g5 3; expect-purchases g5 3"
-		}
+func TestEveryRetryKeepsItsPlace(t *testing.T) {
+	for _, before := range []string{"pass 1m", "pass 1h", "delete POD; pass 2m"} {
 		t.Run(before, func(t *testing.T) {
-			playLoss(t, tightLimits["Queue"], "RayJob", before, "fail rayjob/work; pass 6m", want)
+			playLoss(t, tightLimits["Queue"], "RayJob", before, "fail rayjob/work; pass 6m", "expect-on work g5 3; expect-purchases g5 3")
 		})
 	}
 }
 
-func TestServicesOutlastSlips(t *testing.T) {
+func TestWorkloadsOutlastSlips(t *testing.T) {
 	for _, slip := range []string{"deleted", "one-gpu", "no-quota", "only-gpus", "parent", "namespaces", "scaling"} {
-		for _, kind := range []string{"RayService", "RayCluster", "Deployment"} {
+		for _, kind := range []string{"RayService", "RayCluster", "Deployment", "RayJob"} {
 			for _, cause := range []string{"node-gone g5-01", "delete POD"} {
 				t.Run(slip+"/"+kind+"/"+cause, func(t *testing.T) {
 					playLoss(t, tightLimits["Queue"], kind, "slip queue/team "+slip, "pass 5m", cause, "pass 10m; expect-on work g5 3; expect-bound rival 0")

@@ -27,7 +27,8 @@ var plantedFaults = []struct {
 }{
 	{
 		rule: "waiting work takes the place of lost pods", cluster: twoWorkers, later: waitingPod,
-		before: "pass 1h\ncreate later\npass 1m\nmishap pod-is-deleted .*worker 0\nafter 1m", fault: startWaitingPod, after: "pass 2h",
+		before: "pass 1h\ncreate later\npass 1m\nmishap pod-is-deleted .*worker 0\nafter 1m", fault: startWaitingPod,
+		after: "refuse small insufficient capacity\npass 2h",
 	},
 	{
 		rule: "lost pods are not replaced", cluster: twoReplicas,

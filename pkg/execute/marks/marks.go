@@ -43,7 +43,7 @@ func WorkloadAnnotations() []string {
 		v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.DesiredReplicasAnnotation,
 		v1alpha1.DesiredMaxReplicasAnnotation, v1alpha1.WorkersAnnotation,
 		v1alpha1.FieldConflictAnnotation, v1alpha1.SuspendOwnerAnnotation, v1alpha1.SuspensionAnnotation, v1alpha1.AddedShutdownAnnotation,
-		v1alpha1.RaisedBackoffLimitAnnotation,
+		v1alpha1.RaisedBackoffLimitAnnotation, v1alpha1.LastErrorAnnotation,
 	)
 }
 

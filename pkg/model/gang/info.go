@@ -164,7 +164,8 @@ func (i *Info) isLikeAnyOther() bool {
 	hasErrors := i.FailedStarts != nil || i.Failure != nil || i.AutoscalerRefusal != ""
 	hasHistory := i.PurchaseAttempts > 0 || !i.StartBackoffUntil.IsZero() || i.Preemptions > 0 || i.PreemptedFor != ""
 	hasOwnRules := i.EqualNodes || i.PreemptionDelay != 0 || i.HasPreemptionDelay
-	hasOwnRules = hasOwnRules || i.Ray.Program.StartsWithGroup || i.FailsIfStopped() || !i.Ray.Net.IsAvailable() || !i.Ray.Deadline.At.IsZero()
+	hasOwnRules = hasOwnRules || i.Ray.Program.StartsWithGroup || i.FailsIfStopped() || !i.Ray.Net.IsAvailable()
+	hasOwnRules = hasOwnRules || i.Ray.Net.HasDeadline || !i.Ray.Deadline.At.IsZero()
 	if !isActive || !isPending || hasHistory || hasErrors || hasOwnRules {
 		return false
 	}

@@ -35,8 +35,17 @@ const (
 // SuitsSpot reports whether Spot nodes are worth considering for the pods.
 func (r Resilience) SuitsSpot() bool { return r <= Short }
 
-// ResilienceOf returns the resilience of a subgroup's minimum, or of its elastic pods.
+// ResilienceOf returns the resilience of a subgroup's minimum, or of its elastic pods. A minimum that has been raised only for the start
+// counts as elastic, and ResilienceOfOwnMinimum then applies to its first pods.
 func (i *Info) ResilienceOf(group string, isElastic bool) Resilience {
+	grp := i.Group(group)
+	return i.resilienceOf(group, isElastic || (grp != nil && grp.Workers != nil && grp.Workers.AddedForStart > 0))
+}
+
+// ResilienceOfOwnMinimum returns the resilience of the pods that a subgroup still needs after its start.
+func (i *Info) ResilienceOfOwnMinimum(group string) Resilience { return i.resilienceOf(group, false) }
+
+func (i *Info) resilienceOf(group string, isElastic bool) Resilience {
 	grp, isElastic := i.Group(group), isElastic && !i.NeedsEveryWorker()
 	switch {
 	case grp == nil:

@@ -130,7 +130,7 @@ type KeptPlace struct {
 	IsFirst bool
 	// IsHeld is true if it also goes before other queues, and is not stopped in favor of waiting work.
 	IsHeld bool
-	// DespiteQueue is true for a service that gets its lost pods back although its queue would no longer admit them.
+	// DespiteQueue is true for a gang that gets its lost pods back although its queue would no longer admit them.
 	DespiteQueue bool
 }
 

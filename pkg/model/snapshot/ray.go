@@ -9,6 +9,9 @@ type RayWorkload struct {
 	Program RayProgram
 	Net     SafetyNet // Net is zero unless the gang runs a RayJob.
 
+	// FirstRun is what the job had before it used the net. It is zero until then.
+	FirstRun FirstRun
+
 	// UnmanagedPods counts the Ray pods that wait for kube-scheduler, because no webhook assigned them to capmgr. They become Members
 	// when they have a node.
 	UnmanagedPods int
@@ -47,6 +50,8 @@ type RayWorkload struct {
 	ResumedAt time.Time
 	// NeedsAllPodsToStart is true if the owner starts its work only when every existing pod is running.
 	NeedsAllPodsToStart bool
+	// StartsWith is the number of workers without which a waiting RayJob does not start. It is 0 if its minimum is enough.
+	StartsWith int
 	// Surge is true for the new cluster of a RayService that is being upgraded.
 	Surge bool
 	// ServesTraffic is true for the cluster that serves the requests of a RayService.

@@ -6,7 +6,7 @@ type Guess string
 // These are the guesses. They are stored in an annotation of the RayJob.
 const (
 	ShortStart  Guess = "short-start"  // The job starts with fewer workers than its replicas.
-	SpotNode    Guess = "spot-node"    // One of its pods is bound to a Spot node.
+	SpotNode    Guess = "spot-node"    // One of its Spot nodes is about to be interrupted, or would end without a notice.
 	TakenWorker Guess = "taken-worker" // It loses a busy worker, and is not suspended.
 )
 
@@ -19,8 +19,19 @@ type SafetyNet struct {
 	IsUsed bool
 	// HasOwnRetry is true if the net is used, and KubeRay would still retry the job.
 	HasOwnRetry bool
+	// NeedsSpot is true if the job's budget could never pay for the workers of its first run on demand, and it had Spot nodes then.
+	NeedsSpot bool
+	// HasDeadline is true if the job has an activeDeadlineSeconds. No retry helps a job that exceeds it.
+	HasDeadline bool
 	// Obstacle says why capmgr cannot add the retry, and what to change.
 	Obstacle string
+}
+
+// FirstRun describes the run of a RayJob about which capmgr has guessed.
+type FirstRun struct {
+	// Workers has the most pods that each worker group had at a time, without opportunistic ones. It is replaced and never modified.
+	Workers map[string]int `json:"workers,omitempty"`
+	HadSpot bool           `json:"hadSpot,omitempty"`
 }
 
 // IsAvailable reports whether the job would run again after a wrong guess.
@@ -32,9 +43,15 @@ func (n SafetyNet) Covers(guess Guess) bool {
 	return n.Guess == guess || (n.Guess != "" && guess != TakenWorker)
 }
 
-// AllowsGuesses reports whether capmgr may assume that the gang's program copes with fewer workers. Otherwise, it gets all or none.
+// AllowsGuesses reports whether capmgr may assume that the gang's program copes with fewer workers.
 func (g *Gang) AllowsGuesses() bool {
 	return g.Ray.Net.IsAvailable() || g.Ray.Program.ToleratesLoss || g.End != nil
+}
+
+// MayStartShort reports whether a RayJob may start with fewer workers than it can get later. It would then run for longer, and could miss
+// its deadline.
+func (g *Gang) MayStartShort() bool {
+	return g.AllowsGuesses() && (!g.Ray.Net.HasDeadline || g.Ray.Program.ToleratesLoss || g.End != nil)
 }
 
 // MayFailWithoutWorker reports whether the gang is a RayJob that is not known to survive the loss of a busy worker. It is known if the owner
@@ -53,5 +70,5 @@ func (g *Gang) NeedsOnDemandNodes() bool { return g.FailsIfStopped() || !g.Allow
 // RefusesSpot reports whether a gang that needs on-demand nodes waits for them even if it could only start on Spot nodes. A standing cluster
 // would keep such nodes for good. A retry would lose its place by waiting, so it risks one of its own retries instead.
 func (g *Gang) RefusesSpot() bool {
-	return g.FailsIfStopped() || g.MayRunAnyProgram() || (g.NeedsOnDemandNodes() && !g.Ray.Net.HasOwnRetry)
+	return g.FailsIfStopped() || g.MayRunAnyProgram() || (g.NeedsOnDemandNodes() && !g.Ray.Net.HasOwnRetry && !g.Ray.Net.NeedsSpot)
 }

@@ -113,6 +113,9 @@ type Snapshot struct {
 	Scheduling Scheduling
 	Limits     ClusterLimits
 
+	// GroupsWithoutNotices names the node groups whose Spot instances end before capmgr hears of it.
+	GroupsWithoutNotices []string
+
 	// DefaultPurchaseLimits applies to queues that have no limits of their own and inherit none. If it is nil, nothing is bought for those
 	// queues.
 	DefaultPurchaseLimits *PurchaseLimits
@@ -147,6 +150,8 @@ type Scheduling struct {
 	KeepsOutdatedNodes bool
 	// UnreadyNodeTimeout is how long a node with pods may be not ready before it is terminated. 0 means forever.
 	UnreadyNodeTimeout time.Duration
+	// EndsBlockingNodes is true if such a node goes sooner when it only keeps its deleted pods from being replaced.
+	EndsBlockingNodes bool
 
 	// NonPreemptibleEvictsFirst is true if non-preemptible gangs evict before they consider new nodes.
 	NonPreemptibleEvictsFirst bool

@@ -26,6 +26,8 @@ type WorkerGroup struct {
 
 	// HasDeclaredMinimum is true if the annotation capmgr.io/min-replicas names the group.
 	HasDeclaredMinimum bool
+	// AddedForStart counts the pods of the subgroup's minimum that a RayJob needs only in order to start. They are elastic afterwards.
+	AddedForStart int
 
 	// KeepsMaxReplicas is true if capmgr neither lowers maxReplicas nor sets the scale gate, because a GitOps tool would undo that.
 	KeepsMaxReplicas bool

@@ -95,15 +95,10 @@ func (s *Starts) TakeOnCredit(g *gang.Info, queues []string, in *snapshot.NodeGr
 	return nil
 }
 
-// isFirm reports whether a limit applies even to the successors in a gang. A credit makes up for what a queue already uses, and does not
-// buy a node that the queue could never have. For a service that has lost pods, such a rule in its Queue may be a slip.
+// isFirm reports whether a limit applies even to the successors in a gang. The replacement of a lost pod is not new work, so no limit of its
+// queue does. Any other credit only makes up for what a queue already uses, and does not buy a node that the queue could never have.
 func (s *Starts) isFirm(e Exceeded, g *gang.Info) bool {
-	if e.Queue == "" || e.Kind.Unit() == NodesPerHour {
-		return true
-	}
-	isInQueue := e.Source == InAnnotation || s.snapshot.Queue(e.Queue) == nil
-	mayBeSlip := isInQueue && g.Serves() && len(s.decision.Loss(g).Pods) > 0
-	return e.IsExceededAlone() && !mayBeSlip
+	return e.Queue == "" || e.Kind.Unit() == NodesPerHour || (e.IsExceededAlone() && len(s.decision.Loss(g).Pods) == 0)
 }
 
 // creditsOf returns the credits that a waiting pod has for a node of a group.

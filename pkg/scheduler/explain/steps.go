@@ -52,6 +52,9 @@ func terminationText(s *snapshot.Snapshot, t *plan.TerminateNode) message.Text {
 	case plan.NodeUnusable:
 		return message.Plain("not usable: " + cmp.Or(n.UnusableReason, "unknown reason"))
 	case plan.NodeHung:
+		if s.Now.Before(n.NotReadySince.Add(s.Scheduling.UnreadyNodeTimeout)) {
+			return message.Plain("not ready, and its deleted pods are not replaced until it is gone")
+		}
 		return message.Format("not ready for %s (scheduling.unreadyNodeTimeout)", s.Scheduling.UnreadyNodeTimeout)
 	case plan.NodeReplaced:
 		if !n.IsOutdated() {

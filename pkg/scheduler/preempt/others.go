@@ -41,7 +41,7 @@ func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 func (c Cluster) EvictChosen(g *gang.Info, isChosen func(*snapshot.Pod) bool, haveDeadline bool) *Victim {
 	pods := slices.DeleteFunc(slices.Clone(g.Running), func(p *snapshot.Pod) bool { return !isChosen(p) || c.Victims.IsEvicted(p) })
 	isBlocked := c.Victims.blocked(pods)
-	mayStartShort := g.Ray.NeedsAllPodsToStart && g.AllowsGuesses()
+	mayStartShort := g.Ray.NeedsAllPodsToStart && g.MayStartShort()
 	isResumable := g.RunsRayJob() && !mayStartShort && g.Ray.Suspendable.UID != ""
 	if isResumable && len(pods) > 0 && g.FailsWithout(pods) && (haveDeadline || !isBlocked) {
 		return c.evictPods(g, slices.DeleteFunc(slices.Clone(g.Running), c.Victims.IsEvicted), true)

@@ -84,6 +84,8 @@ type Gang struct {
 	// WorkerLosses has the last times at which capmgr took busy workers from this attempt of a RayJob, the oldest first.
 	WorkerLosses []time.Time `json:"workerLosses,omitempty"`
 	NetRefusal   NetRefusal  `json:"netRefusal,omitzero"`
+	// FirstRun is zero unless capmgr has guessed about the RayJob.
+	FirstRun snapshot.FirstRun `json:"firstRun,omitzero"`
 
 	StartBackoff StartBackoff `json:"startBackoff,omitzero"`
 	FalseStarts  falseStarts  `json:"falseStarts,omitzero"`

@@ -2,6 +2,7 @@ package memory
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -26,7 +27,11 @@ func (r *Gang) ruleOutGuesses(g *snapshot.Gang, isBefore func(time.Time) bool) {
 	} else {
 		r.NetRefusal = NetRefusal{}
 	}
-	if g.AllowsGuesses() || g.FailsIfStopped() {
+	if g.Ray.Net.IsUsed {
+		g.Ray.FirstRun = r.FirstRun
+	}
+	mayLoseWorkers := g.MayStartShort() || (g.AllowsGuesses() && !g.Ray.NeedsAllPodsToStart)
+	if mayLoseWorkers || g.FailsIfStopped() {
 		return
 	}
 	needsIdleWorkers := g.Ray.NeedsAllPodsToStart || (g.Ray.Net.IsUsed && !followsDemand(g))
@@ -35,6 +40,32 @@ func (r *Gang) ruleOutGuesses(g *snapshot.Gang, isBefore func(time.Time) bool) {
 		if isBusy || (needsIdleWorkers && !g.Group(p.Group).Workers.HasDeclaredMinimum) {
 			p.RayWork.IsFragile = true
 		}
+	}
+}
+
+// recordFirstRun remembers what a job has while capmgr guesses about it, so that it gets no less if it has to run again.
+func (c *gangChange) recordFirstRun() {
+	g := c.before
+	if c.after.Ray.Net.Guess == "" || g.Ray.Net.IsUsed || g.Ray.NeedsAllPodsToStart {
+		return
+	}
+	run := snapshot.FirstRun{Workers: map[string]int{}}
+	for _, p := range g.RunningWorkers() {
+		if w := g.Group(p.Group).Workers; run.Workers[p.Group] < w.DesiredReplicas*w.Hosts {
+			run.Workers[p.Group]++
+		}
+		n := c.previous.Node(p.Node)
+		run.HadSpot = run.HadSpot || (n != nil && c.previous.IsSpot(n))
+	}
+	var known snapshot.FirstRun
+	if r := c.allGangs[g.ID]; r != nil {
+		known = r.FirstRun
+	}
+	for group, pods := range known.Workers {
+		run.Workers[group] = max(run.Workers[group], pods)
+	}
+	if run.HadSpot = run.HadSpot || known.HadSpot; run.HadSpot != known.HadSpot || !maps.Equal(run.Workers, known.Workers) {
+		c.UpdateGang(g.ID, func(r *Gang) { r.FirstRun = run })
 	}
 }
 

@@ -50,8 +50,8 @@ func (c *gangChange) record() {
 		return
 	}
 	c.Losses[workload].editPods(c.noteDeparture)
-	if c.after != nil && c.after.Ray.Net.IsUsed && !c.before.Ray.Net.IsUsed { // A guess of capmgr may have failed the job.
-		c.lossOf(c.before).DisturbedAt = c.current.Now
+	if c.after != nil {
+		c.recordFirstRun()
 	}
 	left := slices.DeleteFunc(confirmedOnlyIn(c.before, c.after), c.isUnwanted)
 	if len(left) == 0 {
@@ -70,6 +70,7 @@ func (c *gangChange) record() {
 		lost[k].WithNode, lost[k].KeepsPlace = c.losesNode(p), keepsPlace
 		lost[k].LostAt, lost[k].GoneAt = c.current.Now, c.goneAt(p)
 	}
+	c.noteNewLoss(left, keepsPlace)
 	// A new attempt without a place is new work, and gets no credit either.
 	goesOn := c.before.IsReplica() || (c.after != nil && c.after.HasRunningPods())
 	if keepsPlace || goesOn || slices.ContainsFunc(c.before.Members, c.losesNode) {
@@ -113,11 +114,11 @@ func (c *gangChange) isUnwanted(p *snapshot.Pod) bool {
 	return !missesPods(c.after) // Otherwise, the gang may just have shrunk.
 }
 
-// missesPods reports whether a gang is below its minimum, or a service has fewer workers than it asks for.
+// missesPods reports whether a gang is below its minimum, or has fewer workers than it asks for.
 func missesPods(g *snapshot.Gang) bool {
 	return !g.HasRunningPods() || slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
 		wanted := grp.Min
-		if g.Serves() && grp.Workers != nil {
+		if grp.Workers != nil {
 			wanted = max(wanted, grp.Workers.Replicas*grp.Workers.Hosts)
 		}
 		return len(onlyIn(g, nil, func(p *snapshot.Pod) bool { return p.Group == grp.Name && isRunning(p) })) < wanted
@@ -143,9 +144,16 @@ func (c *gangChange) giveAway() {
 	l.editPods(func(p *snapshot.LostPod) { p.IsTaken, p.KeepsPlace = true, p.KeepsPlace && hasTimedOut })
 }
 
-// keepsPlace reports whether the successors of some pods go before waiting work, and notes who was to blame for the loss.
+// keepsPlace reports whether the successors of some pods go before waiting work.
+//
+// Every retry of a RayJob that has been ready does. Its program often fails before Kubernetes notices the dead node that was the cause, and
+// its backoffLimit bounds what a broken program can take. Other controllers replace failing pods without end, so the cause matters there.
 func (c *gangChange) keepsPlace(left []*snapshot.Pod) bool {
 	g, l, now := c.before, c.lossOf(c.before), c.current.Now
+	if c.endsAttempt() {
+		l.DisturbedAt = now
+		return !g.Ray.NeedsAllPodsToStart || hasWorked(g) || len(l.Kept().Pods) > 0
+	}
 	isLoop := c.Exits[workloadKey(g)].Repeats || (g.Health == snapshot.Failing && g.Failure.Kind != snapshot.Exited)
 	hasFailed := !slices.ContainsFunc(left, c.losesNode) && (isLoop || c.hasFailed(left, l))
 	if hasFailed {
@@ -171,8 +179,7 @@ func hasWorked(g *snapshot.Gang) bool {
 // hasFailed reports whether some pods leave because the program has failed. An operator may then delete the healthy ones too.
 func (c *gangChange) hasFailed(left []*snapshot.Pod, l *Loss) bool {
 	followsFailure := !c.before.IsSinglePod() && c.current.Now.Sub(l.FailedAt) < snapshot.PodCreationTimeout
-	return c.endsAttempt() || followsFailure ||
-		slices.ContainsFunc(left, func(p *snapshot.Pod) bool { return p.Failing || c.endings[p.UID] == Failed })
+	return followsFailure || slices.ContainsFunc(left, func(p *snapshot.Pod) bool { return p.Failing || c.endings[p.UID] == Failed })
 }
 
 // endsAttempt reports whether KubeRay, and not capmgr, has given up the cluster of a RayJob.

@@ -79,6 +79,7 @@ type Memory struct {
 
 	allGangs           map[snapshot.GangID]*Gang `unsaved:"Gangs has all records with something to save"`
 	changedGangs       []snapshot.GangID         `unsaved:"a new leader converts all gangs"`
+	newLosses          []NewLoss                 `unsaved:"they are only logged"`
 	scratch            Gang                      `unsaved:"it only spares editGang an allocation"`
 	starts             startIndex                `unsaved:"it follows from RecentStarts"`
 	formerDefaultQueue string                    `unsaved:"the first snapshot turns it into the Admission of each gang"`

@@ -91,6 +91,7 @@ var keysOfCapmgr = map[string]Key{
 	v1alpha1.DetailsAnnotation:            {},
 	v1alpha1.AddedShutdownAnnotation:      {},
 	v1alpha1.RaisedBackoffLimitAnnotation: {},
+	v1alpha1.LastErrorAnnotation:          {},
 	v1alpha1.FieldConflictAnnotation:      {},
 	v1alpha1.GPUGroupsAnnotation:          {},
 	v1alpha1.GPUPortionAnnotation:         {},

@@ -26,6 +26,9 @@ const (
 // SubmitterGroup is the group of the pod that submits a RayJob.
 const SubmitterGroup = "submitter"
 
+// SubmitterContainer is the container of the head that submits a RayJob in SidecarMode.
+const SubmitterContainer = "ray-job-submitter"
+
 // Groups returns the groups of a RayCluster's gang, starting with the head. The function requests computes the resource requests of a
 // pod. An error names the invalid field.
 //

@@ -19,7 +19,7 @@ func Risks(o runtime.Object) (warnings []string) {
 	}
 	dependsOnNet := len(j.Spec.ClusterSelector) == 0 && j.Annotations[v1alpha1.ToleratesWorkerLossAnnotation] != "true"
 	if net := SafetyNetOf(j, j.Annotations); net.Obstacle != "" && dependsOnNet {
-		warnings = append(warnings, "this RayJob gets all its workers or none, and stays off Spot nodes, "+
+		warnings = append(warnings, "this RayJob starts only with all the workers that its limits can ever permit, and stays off Spot nodes, "+
 			"because capmgr cannot run it again after a failure: "+net.Obstacle)
 	}
 	keepsPods := v1alpha1.Annotation(j.Annotations, v1alpha1.AdmissionAnnotation) == v1alpha1.AdmissionImmediate

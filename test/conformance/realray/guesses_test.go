@@ -41,7 +41,7 @@ func TestShortStartRunsAgain(t *testing.T) {
 		must(t, s.Client.Create(t.Context(), job))
 		s.awaitStatus(t, job, "1 of 2 workers run")
 		s.awaitJob(t, job, "the failure", func() bool { return ptr.Deref(job.Status.Failed, 0) > 0 })
-		s.awaitStatus(t, job, "all its workers or none", "1 of 2 workers fit")
+		s.awaitStatus(t, job, "starts only with all its 2 workers", "1 of 2 workers fit")
 		_, err := s.Kubectl(t.Context(), nil, "delete", "job", "other")
 		must(t, err)
 		s.awaitSuccess(t, job)

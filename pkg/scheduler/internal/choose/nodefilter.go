@@ -109,6 +109,7 @@ func (nf *NodeFilter) chooseKinds(item *queue.Item) (savesMoney bool) {
 	}
 	roles := nf.rolesOf(item)
 	nf.shunSpot(item, roles)
+	nf.keepOwnMinimumOffSpot(item, roles)
 	return nf.shunEmptyOnDemand(item, roles)
 }
 
@@ -158,6 +159,24 @@ func (nf *NodeFilter) shunSpot(item *queue.Item, roles map[string]spotRole) {
 		}
 	}
 	nf.shunFrom(gang.Head+1, item, roles)
+}
+
+// keepOwnMinimumOffSpot is for a job that starts with all its workers, but can do without some of them later. The others get the kind of
+// node that they would get if the job started with its minimum.
+func (nf *NodeFilter) keepOwnMinimumOffSpot(item *queue.Item, roles map[string]spotRole) {
+	g := item.Gang
+	for _, grp := range g.Groups {
+		r := roles[grp.Name]
+		if item.Unit != nil || grp.Workers == nil || grp.Workers.AddedForStart == 0 || r.fears() != noKind {
+			continue
+		}
+		r.resilience = g.ResilienceOfOwnMinimum(grp.Name)
+		own := slices.DeleteFunc(slices.Clone(item.Pods), func(p *snapshot.Pod) bool { return p.Group != grp.Name })
+		own = own[:max(0, len(own)-grp.Workers.AddedForStart)]
+		if nf.shun(own, r.fears()); r.fears() != noKind && !nf.fitsShunning(item) {
+			nf.shun(own, noKind)
+		}
+	}
 }
 
 // shunFrom keeps the roles off Spot nodes that are no more resilient than a level. A job that an interruption would fail never gives in

@@ -10,10 +10,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// mustNotStartShort reports whether a gang is a RayJob without a safety net that is about to start, and has replicas above its minimum.
+// mustNotStartShort reports whether a gang is a RayJob that is about to start, and may need more for that than its minimum.
 func mustNotStartShort(g *snapshot.Gang) bool {
-	return !g.AllowsGuesses() && (g.Ray.NeedsAllPodsToStart || !g.HasRunningPods()) &&
-		slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool { return allPodsOf(&grp) > grp.Min })
+	isStarting := g.RunsRayJob() && (g.Ray.NeedsAllPodsToStart || !g.HasRunningPods())
+	needsAll := !g.MayStartShort() && slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool { return allPodsOf(&grp) > grp.Min })
+	return isStarting && (needsAll || len(g.Ray.FirstRun.Workers) > 0)
 }
 
 // allPodsOf returns the pods with which a subgroup starts if nothing is guessed.
@@ -38,8 +39,13 @@ func (s *State) requireAllWorkers() {
 		s.Current = info.Gang
 		g := *info.Gang
 		g.Groups = slices.Clone(g.Groups)
-		for k, pods := range s.mostPodsOf(info) {
+		var needed []int
+		needed, g.Ray.Net.NeedsSpot = s.podsForStart(info)
+		for k, pods := range needed {
 			grp := &g.Groups[k]
+			if grp.Workers != nil {
+				g.Ray.StartsWith += max(pods, grp.Min)
+			}
 			if pods <= grp.Min {
 				continue
 			}
@@ -47,18 +53,61 @@ func (s *State) requireAllWorkers() {
 			grp.Workers = new(*grp.Workers)
 			grp.Workers.MinReplicas = grp.Workers.ReplicasFor(pods)
 			if len(info.Running) == 0 {
-				grp.Min = pods
+				grp.Min, grp.Workers.AddedForStart = pods, pods-grp.Min
 			}
 		}
 		s.replaceGang(&g)
 	}
 }
 
-// mostPodsOf returns how many of its pods each subgroup could have if the gang were alone in the cluster. Waiting for more would never end.
-func (s *State) mostPodsOf(g *gang.Info) (most []int) {
+// podsForStart returns how many pods each subgroup needs for the start. A job that runs again gets no fewer than it had, even if it has
+// to wait for money. needsSpot is true if only the Spot nodes that it had make that affordable.
+func (s *State) podsForStart(g *gang.Info) (pods []int, needsSpot bool) {
+	pods = make([]int, len(g.Groups))
+	if !g.MayStartShort() {
+		pods = s.mostPodsOf(s.Snapshot, g, allPodsOf)
+	}
+	first := g.Ray.FirstRun
+	if len(first.Workers) == 0 {
+		return pods, false
+	}
+	asBefore := func(grp *snapshot.Subgroup) int {
+		if w := grp.Workers; w != nil {
+			return max(grp.Min, min(first.Workers[grp.Name], min(w.AskedReplicas(), w.DesiredReplicas)*w.Hosts)/w.Hosts*w.Hosts)
+		}
+		return grp.Min
+	}
+	withSpot := *g.Gang
+	withSpot.Ray.Net.NeedsSpot = first.HadSpot
+	for k, had := range s.mostPodsOf(withoutHourlyBudgets(s.Snapshot), gang.New(&withSpot), asBefore) {
+		if had > pods[k] {
+			pods[k], needsSpot = had, first.HadSpot
+		}
+	}
+	return pods, needsSpot
+}
+
+// withoutHourlyBudgets returns a shallow copy of a snapshot in which money is no obstacle.
+func withoutHourlyBudgets(s *snapshot.Snapshot) *snapshot.Snapshot {
+	s = new(*s)
+	s.Limits.MaxHourlyCost, s.PurchaseLimits = nil, maps.Clone(s.PurchaseLimits)
+	for name, limits := range s.PurchaseLimits {
+		limits.MaxHourlyCost = nil
+		s.PurchaseLimits[name] = limits
+	}
+	if s.DefaultPurchaseLimits != nil {
+		s.DefaultPurchaseLimits = new(*s.DefaultPurchaseLimits)
+		s.DefaultPurchaseLimits.MaxHourlyCost = nil
+	}
+	return s
+}
+
+// mostPodsOf returns how many of its wanted pods each subgroup could have if the gang were alone in the cluster. Waiting for more would
+// never end.
+func (s *State) mostPodsOf(limits *snapshot.Snapshot, g *gang.Info, wanted func(*snapshot.Subgroup) int) (most []int) {
 	mostInAll := -1
-	for cluster := range scaling.EmptyClusters(s.Snapshot, s.Nodes, g.Gang, s.Queues.Path) {
-		pods, lacksNodes := s.fill(cluster, g)
+	for cluster := range scaling.EmptyClusters(limits, s.Nodes, g.Gang, s.Queues.Path) {
+		pods, lacksNodes := s.fill(cluster, g, wanted)
 		if !lacksNodes {
 			return pods
 		}
@@ -73,8 +122,9 @@ func (s *State) mostPodsOf(g *gang.Info) (most []int) {
 	return most
 }
 
-// fill adds a gang's minimum to an empty cluster, and then a replica of each worker group in turn, as far as its queue allows.
-func (s *State) fill(cluster *scaling.EmptyCluster, g *gang.Info) (pods []int, lacksNodes bool) {
+// fill adds a gang's minimum to an empty cluster, and then a replica of each worker group in turn, as far as its queue allows. A
+// subgroup whose minimum does not fit gets no pods.
+func (s *State) fill(cluster *scaling.EmptyCluster, g *gang.Info, wanted func(*snapshot.Subgroup) int) (pods []int, lacksNodes bool) {
 	var request snapshot.Resources
 	var growing []int
 	for k, grp := range g.Groups {
@@ -82,14 +132,17 @@ func (s *State) fill(cluster *scaling.EmptyCluster, g *gang.Info) (pods []int, l
 		if grp.NotElastic { // The submitter is no part of the minimum, but the job does not start without it.
 			needed = grp.Desired
 		}
-		lacksNodes = !cluster.Add(grp.Template, needed) || lacksNodes
 		request = request.Add(grp.Template.Request.Times(int64(needed)))
+		if !cluster.Add(grp.Template, needed) {
+			pods, lacksNodes = append(pods, 0), true
+			continue
+		}
 		pods, growing = append(pods, grp.Min), append(growing, k)
 	}
 	for ; len(growing) > 0; growing = growing[1:] {
 		k := growing[0]
 		grp := &g.Groups[k]
-		if pods[k] >= allPodsOf(grp) {
+		if pods[k] >= wanted(grp) {
 			continue
 		}
 		more := request.Add(grp.Template.Request.Times(int64(grp.Workers.Hosts)))

@@ -29,15 +29,15 @@ func (s *State) RefusalOfQueue(g *gang.Info) *facts.Result {
 	return nil
 }
 
-// slip is a change to a Queue that would keep a service from getting its lost pods back.
+// slip is a change to a Queue that would keep a workload from getting its lost pods back.
 type slip struct {
-	// Refusal still applies to the pods that the service did not have.
+	// Refusal still applies to the pods that the workload did not have.
 	Refusal *facts.Result
 	// Restored has the positions of the units that replace lost pods.
 	Restored []int
 }
 
-// forgiveSlips finds the gangs of a service that ask only for what it has lost, and that their queue refuses all the same. It replaces them
+// forgiveSlips finds the gangs of a workload that ask only for what it has lost, and that their queue refuses all the same. It replaces them
 // with gangs that are admitted.
 func (s *State) forgiveSlips(loss snapshot.Loss, gangs []*gang.Info) {
 	since, isMissing := s.Snapshot.MissingQueues[loss.Admission.Queue]
@@ -54,7 +54,7 @@ func (s *State) forgiveSlips(loss snapshot.Loss, gangs []*gang.Info) {
 	}
 	lost := loss.Request()
 	for k, g := range gangs {
-		if !g.Serves() || g.Queue != loss.Admission.Queue || !restores(g.Lacking()) {
+		if g.Queue != loss.Admission.Queue || !restores(g.Lacking()) {
 			continue
 		}
 		found := slip{Refusal: cmp.Or(s.RefusalOfQueue(g), s.loweredLimit(g, lost))}

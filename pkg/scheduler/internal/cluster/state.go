@@ -70,7 +70,7 @@ type State struct {
 
 	// KeptPlaces has an entry for each loss in the snapshot.
 	KeptPlaces []*KeptPlace
-	// Slips has the services that get pods back despite their queues.
+	// Slips has the gangs that get pods back despite their queues.
 	Slips map[snapshot.GangID]slip
 }
 

@@ -35,6 +35,33 @@ func (wr *Writer) writeGuesses() {
 			wr.Plan.Guesses = append(wr.Plan.Guesses, guess)
 		}
 	}
+	wr.secureInterruptedJobs()
+}
+
+// secureInterruptedJobs gives a safety net to the running jobs whose Spot node is about to end. Their programs may fail even if they lose
+// only an idle worker, or before capmgr has finished suspending them.
+func (wr *Writer) secureInterruptedJobs() {
+	for _, n := range wr.Nodes.Notable {
+		if n.Interruption == "" || !wr.Snapshot.IsSpot(n) {
+			continue
+		}
+		for _, p := range n.Pods {
+			g := wr.Snapshot.Gang(p.Gang)
+			isRunning := g != nil && g.RunsRayJob() && !g.Finishing && !g.Suspended && !g.Ray.NeedsAllPodsToStart
+			if !isRunning || !g.Ray.Net.IsAvailable() || g.Ray.Net.Covers(snapshot.SpotNode) {
+				continue
+			}
+			if !slices.ContainsFunc(wr.Plan.Guesses, func(o plan.Guess) bool { return o.Job == g.Ref() }) {
+				wr.Plan.Guesses = append(wr.Plan.Guesses, plan.Guess{Job: g.Ref(), Kind: snapshot.SpotNode, NeedsNet: true})
+			}
+		}
+	}
+}
+
+// endsWithoutNotice reports whether a pod is bound to a Spot node whose interruption capmgr would not hear of in time.
+func (wr *Writer) endsWithoutNotice(a plan.Assignment) bool {
+	n := wr.Snapshot.Node(a.Node)
+	return wr.Snapshot.IsSpot(n) && slices.Contains(wr.Snapshot.GroupsWithoutNotices, n.Group)
 }
 
 // letRayRefuse makes the eviction of a running job's idle workers depend on Ray's consent, as their removal by a resize does. The report that
@@ -55,7 +82,7 @@ func (wr *Writer) guessIn(step plan.Step, g *snapshot.Gang) snapshot.Guess {
 	}
 	switch s := step.(type) {
 	case plan.Bind:
-		if slices.ContainsFunc(s.Assignments, func(a plan.Assignment) bool { return wr.Snapshot.IsSpot(wr.Snapshot.Node(a.Node)) }) {
+		if slices.ContainsFunc(s.Assignments, wr.endsWithoutNotice) {
 			return snapshot.SpotNode
 		}
 	case plan.Evict:
