@@ -179,7 +179,7 @@ func (p *placer) domainTree(d demand, depth int, later growth) *domain {
 	}
 	for _, s := range p.search.Suppliers {
 		for _, prospect := range s.Prospects() {
-			if n := prospect.Next(); p.isWithinOuter(&Node{Node: n}) {
+			if n := prospect.Next(prospect.Index); p.isWithinOuter(&Node{Node: n}) {
 				visit(p.keysOf(n, levels), room{canGrow: true})
 			}
 		}

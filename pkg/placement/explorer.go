@@ -21,6 +21,7 @@ type explorer struct {
 	prescribed   []*step // The current attempt begins with these steps.
 	path         *step   // These are the choices of the current attempt so far.
 	alternatives []alternative
+	least        []int64 // This is the cost of the cheapest attempt so far. It is nil until one has succeeded.
 }
 
 // step records which option was taken at one choice, and links to the steps before it. A nil step is the empty path.
@@ -101,7 +102,7 @@ func (e *explorer) begin(path *step) {
 // cost cannot be beaten, so it ends the search at once.
 func (e *explorer) explore(attempt func() (cost []int64, ok bool), hasBudget func(succeeded bool) bool) bool {
 	var best *step
-	var least []int64
+	e.least = nil
 	checkpoint, succeeded := e.journal.Checkpoint(), false
 	for todo := []alternative{{}}; ; {
 		e.begin(todo[0].step)
@@ -109,9 +110,9 @@ func (e *explorer) explore(attempt func() (cost []int64, ok bool), hasBudget fun
 		if ok && cost == nil {
 			return true
 		}
-		isBest := ok && (!succeeded || slices.Compare(cost, least) < 0)
+		isBest := ok && (!succeeded || slices.Compare(cost, e.least) < 0)
 		if todo = e.enqueue(todo[1:], isBest); isBest {
-			best, least, succeeded = e.path, cost, true
+			best, e.least, succeeded = e.path, cost, true
 		}
 		for succeeded && len(todo) > 0 && !todo[0].mayCostLess {
 			todo = todo[1:]

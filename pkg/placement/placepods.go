@@ -81,6 +81,9 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 		return false
 	}
 	for step, o := range choose(&p.explorer, optionsFor(pods, s)) {
+		if p.cannotWin(step, o) {
+			continue
+		}
 		ok, err := o.Apply()
 		if ok && err == nil && (p.placeOnBest(pods, s) || (o.IsPartial && p.supply(pods, s))) {
 			if o.MayCostMore || p.search.isThorough {
@@ -94,6 +97,16 @@ func (p *placer) supply(pods []*snapshot.Pod, s *Search) bool {
 		}
 	}
 	return false
+}
+
+// cannotWin reports whether an option is not worth trying, because a cheaper placement has been found.
+//
+// Only the choice at which the attempt deviates from an earlier one is judged. To skip all options of a later choice would look like a
+// failure, and lead the attempt on to regions that are meant only as a fallback.
+func (p *placer) cannotWin(at *step, o Option) bool {
+	e := &p.explorer
+	isDeviation := e.least != nil && at.depth == len(e.prescribed)
+	return isDeviation && o.CostsMoreThan != nil && len(p.search.Suppliers) == 1 && o.CostsMoreThan(e.least)
 }
 
 // optionsFor yields the options of all suppliers.

@@ -61,6 +61,9 @@ func (p *placer) run() bool {
 	if !p.isContested && !slices.ContainsFunc(p.search.Suppliers, Supplier.HasRegrets) {
 		return false
 	}
+	if p.isHopeless() {
+		return false
+	}
 	// An affinity among the pods lets the first one choose a domain blindly, so they get a domain with room for all.
 	for _, p.assumed = range assumptionsFor(p.pods) {
 		if p.nextRound() {

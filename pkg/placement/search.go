@@ -34,6 +34,8 @@ type Search struct {
 	AnyDomain bool
 	// AnyCost ends the search at the first placement, instead of looking for a cheaper one.
 	AnyCost bool
+	// IsHopeless is true if the suppliers are known to provide too little. The search then makes one round, which tells them why.
+	IsHopeless bool
 
 	// pods has all pods that are being placed.
 	pods []*snapshot.Pod
@@ -63,8 +65,10 @@ type Supplier interface {
 // Prospect is a kind of node that could be added.
 type Prospect struct {
 	Template *snapshot.Node
-	// Next returns the next such node with its name, which matters where each node is a domain of its own.
-	Next func() *snapshot.Node
+	// Next returns the next such node with its name, which matters where each node is a domain of its own. It must be called with Index,
+	// so that hundreds of prospects can share one function.
+	Next  func(index int) *snapshot.Node
+	Index int
 }
 
 // Option is one way to make room for a pod.
@@ -75,6 +79,8 @@ type Option struct {
 	MayCostMore bool
 	// IsPartial is true if the pod may need another option besides this one.
 	IsPartial bool
+	// CostsMoreThan reports whether the supplier's cost is certain to exceed a given one if the option is taken. It may be nil.
+	CostsMoreThan func(cost []int64) bool
 }
 
 // These limits on backtracking count evaluated nodes and victims. The first attempt of a round is not counted.

@@ -14,6 +14,9 @@ type StartPolicy interface {
 	Allows(a Arrival) bool
 	// IsLimited reports whether an arrival may leave less for the gang's other pods.
 	IsLimited(a Arrival) bool
+	// MayAllow reports whether a number of pods like that of an arrival, which has no node, may be allowed on some vacancies together. It
+	// returns false only if Allows would refuse one of them in every placement.
+	MayAllow(a Arrival, vacancies Vacancies, pods int) bool
 }
 
 // Arrival is a pod that would start on a node.

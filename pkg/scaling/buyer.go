@@ -7,12 +7,14 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Add places some of the gang's pods, and adds the new nodes that they need to the purchase. If that is not possible, it changes nothing
 // and returns the reason.
 func (p *Purchase) Add(pods []*snapshot.Pod) (*Unavailable, error) {
 	b := p.newBuyer(pods)
+	b.isHopeless = !p.MayHold(pods)
 	if ok, err := b.add(b.place); ok || err != nil {
 		return nil, err
 	}
@@ -30,8 +32,10 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
 		setbacks: map[role]*setback{}, shared: map[role][]string{}, orders: map[lack][]*choice{},
 	}
+	b.hasOneSetback = p.hasOneSetback(pods)
 	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
+		b.choices = slices.Clone(b.choices)
 		for k := range b.choices {
 			c := &b.choices[k]
 			c.turn = p.turnOf(&c.Offer, p.gang.PodSetHash, p.gang.Created)
@@ -46,7 +50,11 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 // add runs a placement that the buyer supplies with nodes. If it succeeds, the pods become part of the purchase.
 func (b *buyer) add(place func(placement.Search) (bool, error)) (bool, error) {
 	p := b.Purchase
-	search := placement.Search{UpTo: placement.Purchased, Gang: p.gang, Suppliers: []placement.Supplier{b}, HasEqualZones: b.hasEqualZones, AnyCost: p.AnyCost}
+	search := placement.Search{UpTo: placement.Purchased, Gang: p.gang, Suppliers: []placement.Supplier{b}, AnyCost: p.AnyCost}
+	search.IsHopeless = b.isHopeless && b.hasOneSetback
+	if !b.isHopeless { // It matters only for finding a cheaper placement.
+		search.HasEqualZones = b.hasEqualZones
+	}
 	if p.OwnNodes {
 		search.Accept = func(n *placement.Node) bool { return n.Node.Free().MilliGPU == n.Allocatable.MilliGPU }
 	}
@@ -68,6 +76,8 @@ type buyer struct {
 	pods []*snapshot.Pod
 	// isElastic is true if the pods are beyond the minimum of their gang.
 	isElastic bool
+	// isHopeless is true if the placement is known to fail, and only has to find out why. See also the method hasOneSetback.
+	isHopeless, hasOneSetback bool
 	// began is the number of changes in the model when the placement began.
 	began     int
 	choices   []choice
@@ -95,7 +105,8 @@ type choice struct {
 	tier tier
 	turn int64 // See turnOf.
 	// rank is the position among the purchase's offers.
-	rank int
+	rank    int
+	newNode limits.NewNode
 }
 
 // compareStanding compares two choices for a role by everything that comes before their price.
@@ -138,30 +149,6 @@ type boughtNode struct {
 	overridden *setback
 }
 
-// choices returns the purchase's offers in all tiers. The last resort is offered only to a running gang that is below its minimum, and
-// would be stopped without replacement nodes.
-func (p *Purchase) choices() (choices []choice) {
-	choices = make([]choice, 0, len(p.offers))
-	for rank, o := range p.offers {
-		add := func(o Offer, t tier) {
-			choices = append(choices, choice{Offer: o, tier: t, rank: rank})
-		}
-		add(o, regularTier)
-		if reserved := o; o.reserved != nil {
-			reserved.Group, reserved.Unavailable = o.reserved, Available
-			add(reserved, reservedTier)
-		}
-		if delivered := o; o.delivered != nil {
-			delivered.Group, delivered.Unavailable = o.delivered, Available
-			add(delivered, partialTier)
-		}
-		if o.Backoff.Cause == SpotInterrupted && len(p.gang.Running) > 0 && !p.gang.HasMinimum {
-			add(p.withoutInterruptionPause(o), lastResortTier)
-		}
-	}
-	return choices
-}
-
 // Room implements placement.Supplier. A purchase frees nothing on existing nodes.
 func (*buyer) Room(*placement.Node) snapshot.Resources { return snapshot.Resources{} }
 
@@ -171,9 +158,11 @@ func (*buyer) HasRegrets() bool { return false }
 // Prospects implements placement.Supplier. It includes offers that are unavailable, so that the status can name them.
 func (b *buyer) Prospects() []placement.Prospect {
 	if b.prospects == nil {
+		next := func(k int) *snapshot.Node { return b.expectedNode(b.offers[k]) }
+		b.prospects = make([]placement.Prospect, 0, len(b.offers))
 		for k := range b.offers {
 			if o := &b.offers[k]; o.Template != nil {
-				b.prospects = append(b.prospects, placement.Prospect{Template: o.Template, Next: func() *snapshot.Node { return b.expectedNode(*o) }})
+				b.prospects = append(b.prospects, placement.Prospect{Template: o.Template, Index: k, Next: next})
 			}
 		}
 	}
@@ -184,9 +173,13 @@ func (b *buyer) Prospects() []placement.Prospect {
 func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[placement.Option] {
 	return func(yield func(placement.Option) bool) {
 		r, why := roleOf(pods[0]), b.setbackOf(pods[0])
-		if _, known := b.shared[r]; !known {
-			b.findHeaviest(pods, s)
-			b.shared[r] = b.sharedTypes(pods)
+		if !b.isHopeless || b.catalog().hasTrouble { // A status needs the order of the choices only to name one that is not on sale.
+			b.prepare(pods, s)
+		}
+		if b.cannotServe(pods, s) {
+			b.noteRefusals(pods, s, why)
+			b.noteStuck(why)
+			return
 		}
 		next, rest := b.nextFor(r)
 		option := func(c *choice, rest []*choice, mayCostMore bool) placement.Option {
@@ -201,7 +194,12 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[plac
 			return
 		}
 		for _, c := range b.inOrder(pods[0]) {
-			if c != next && !yield(option(c, nil, true)) {
+			if c == next {
+				continue
+			}
+			o := option(c, nil, true)
+			o.CostsMoreThan = func(best []int64) bool { return b.costsMoreThan(best, pods, c, s) }
+			if !yield(o) {
 				return
 			}
 		}
@@ -211,10 +209,24 @@ func (b *buyer) Options(pods []*snapshot.Pod, s *placement.Search) iter.Seq[plac
 		if nodes := b.hostingMix(pods, s); nodes != nil && !yield(option(nodes[0], nodes[1:], true)) {
 			return
 		}
-		why.progress = max(why.progress, len(b.Nodes.Changes))
-		if b.stuck == nil || why.progress > b.stuck.progress {
-			b.stuck = why
-		}
+		b.noteStuck(why)
+	}
+}
+
+// prepare finds out what the choices for a role are compared by, when the role first needs a node.
+func (b *buyer) prepare(pods []*snapshot.Pod, s *placement.Search) {
+	r := roleOf(pods[0])
+	if _, known := b.shared[r]; !known {
+		b.findHeaviest(pods, s)
+		b.shared[r] = b.sharedTypes(pods)
+	}
+}
+
+// noteStuck records that a role has run out of options.
+func (b *buyer) noteStuck(why *setback) {
+	why.progress = max(why.progress, len(b.Nodes.Changes))
+	if b.stuck == nil || why.progress > b.stuck.progress {
+		b.stuck = why
 	}
 }
 
@@ -333,54 +345,6 @@ func (b *buyer) tally(c *choice, nodes int) {
 	b.nodes[c.pool()] += nodes
 	if c.tier == reservedTier {
 		b.reserved[c.pool()] += nodes
-	}
-}
-
-// Cost implements placement.Supplier. A purchase has these goals, from the most to the least important: avoid pools that are backing
-// off, give each offer its turn, keep the GPU pods in one zone, use reserved instances, give equal pods one GPU model from one entry of
-// the queue's list, follow that list, keep fragile work off Spot nodes, follow the weights of NodePools, leave room for followers,
-// cost little, and use few node groups and nodes.
-func (b *buyer) Cost() []int64 {
-	var reserved, turns, unlike, gpuPreference, preference, fragile, forgone, unshared, price, scattered int64
-	worst, billed := regularTier, map[role][]boughtNode{}
-	for _, n := range b.bought {
-		worst = max(worst, n.tier)
-		if n.tier == reservedTier {
-			reserved = 1
-		} else {
-			billed[n.role] = append(billed[n.role], n)
-		}
-	}
-	for r, nodes := range billed {
-		var turn, sum int64
-		first, percent := nodes[0], int64(100)
-		for _, n := range nodes {
-			turn, sum = max(turn, n.turn), sum+int64(n.price)
-			forgone = max(forgone, int64(b.weightForgone(r, n.choice)))
-			if n.choice != first.choice {
-				scattered = 1
-			}
-			if n.modelFor(r) != first.modelFor(r) || n.preference != first.preference {
-				unlike = 1
-			}
-			if n.instanceType() != first.instanceType() {
-				percent = mixedPercent
-			}
-			if b.isLastChoice(&n.Offer, r.group, b.isElastic) {
-				fragile = 1
-			}
-			if b.shared[r] != nil && !slices.Contains(b.shared[r], n.instanceType()) {
-				unshared = 1
-			}
-		}
-		turns, preference, price = turns+turn, preference+int64(first.preference), price+sum*100/percent
-		if r.request.MilliGPU > 0 { // A CPU node for a head must not change which GPUs are bought.
-			gpuPreference += int64(first.preference)
-		}
-	}
-	zones := min(max(int64(len(b.Nodes.Zones(b.gang.Gang))), 1), 2)
-	return []int64{
-		int64(worst), turns, zones, -reserved, unlike, gpuPreference, preference, fragile, forgone, unshared, price, scattered, int64(len(b.bought)),
 	}
 }
 

@@ -158,16 +158,21 @@ func (p *Purchase) AddLater(pods []*snapshot.Pod) *Unavailable {
 
 // IgnoreBackoffs lets a purchase that is only tried out use the offers that are backing off. It reports whether there are any.
 func (p *Purchase) IgnoreBackoffs() bool {
-	if !slices.ContainsFunc(p.offers, func(o Offer) bool { return o.Unavailable == BackingOff }) {
-		return false
-	}
-	p.offers = slices.Clone(p.offers)
-	for k := range p.offers {
-		if p.offers[k].Unavailable == BackingOff {
-			p.offers[k].Unavailable = Available
+	c := p.catalog()
+	if c.withoutBackoffs == nil {
+		c.withoutBackoffs = c
+		if slices.ContainsFunc(c.offers, func(o Offer) bool { return o.Unavailable == BackingOff }) {
+			offers := slices.Clone(c.offers)
+			for k := range offers {
+				if offers[k].Unavailable == BackingOff {
+					offers[k].Unavailable = Available
+				}
+			}
+			c.withoutBackoffs = newCatalog(offers, c.policy, c.hasList)
 		}
 	}
-	return true
+	p.known, p.offers = c.withoutBackoffs, c.withoutBackoffs.offers
+	return p.known != c
 }
 
 // tryWithout adds pods to the purchase as if the empty nodes did not count against the limits. It then counts as many of these nodes again

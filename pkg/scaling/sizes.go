@@ -70,13 +70,16 @@ func (b *buyer) contenders(pods []*snapshot.Pod, s *placement.Search) (found []*
 	if len(b.Snapshot.NodeGroups) < 2 {
 		return nil
 	}
+	ceiling, fits := b.Limits.NewCeiling(b.queues, false), b.fitsOf(pods[0])
 	for _, c := range b.inOrder(pods[0]) {
 		if len(found) > 0 && b.compareStanding(roleOf(pods[0]), c, found[0]) > 0 {
 			break
 		}
+		if c.tier != regularTier || c.Unavailable != Available || fits[c.rank].pods == 0 || !ceiling.MayBuy(&c.newNode) {
+			continue
+		}
 		isKnown := slices.ContainsFunc(found, func(other *choice) bool { return other.Group.Name == c.Group.Name })
-		if isKnown || c.tier != regularTier || c.Unavailable != Available || b.isExcluded(pods[0], c, s) ||
-			b.Limits.Refusal(b.queues, c.Group, 1) != nil {
+		if isKnown || b.isExcluded(pods[0], c, s) || b.Limits.Refusal(b.queues, c.Group, 1) != nil {
 			continue
 		}
 		if ok, _ := b.mayServe(pods, c.Offer, s, &Unavailable{}); ok { // An error is reported when the choice has its turn.

@@ -149,28 +149,39 @@ type SpotChoice struct {
 
 // SpotChoiceFor returns how one of the gang's pods chooses between the two kinds of nodes.
 func (p *Purchase) SpotChoiceFor(pod *snapshot.Pod, isElastic bool) SpotChoice {
-	offers := slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool { return o.Template == nil || !p.Nodes.Suits(pod, o.Template) })
-	spot, onDemand := slices.IndexFunc(offers, isSpot), slices.IndexFunc(offers, isOnDemand)
-	if spot < 0 || onDemand < 0 {
-		return SpotChoice{}
+	var spot, onDemand *Offer
+	saves := false
+	for k, fit := range p.fitsOf(pod) {
+		switch o := &p.offers[k]; {
+		case !fit.suits:
+		case o.Group.IsSpot():
+			spot, saves = cmp.Or(spot, o), saves || p.savesDespiteRisk(o, pod.Group, isElastic)
+		default:
+			onDemand = cmp.Or(onDemand, o)
+		}
 	}
-	saves := func(o Offer) bool {
-		price := p.likelyPrice(&o)
-		alternative := cmp.Or(float64(p.onDemandPrice(&o)), price/assumedSpotShare)
-		return isSpot(o) && withDelay(price, p.delayByInterruptions(&o, pod.Group, isElastic)) <= alternative
+	if spot == nil || onDemand == nil {
+		return SpotChoice{}
 	}
 	return SpotChoice{
 		HasBoth:        true,
-		IsListed:       offers[spot].preference != offers[onDemand].preference,
-		ListsSpotFirst: offers[spot].preference < offers[onDemand].preference,
-		RisksTooMuch:   !slices.ContainsFunc(offers, saves),
+		IsListed:       spot.preference != onDemand.preference,
+		ListsSpotFirst: spot.preference < onDemand.preference,
+		RisksTooMuch:   !saves,
 	}
+}
+
+// savesDespiteRisk reports whether a Spot offer costs a subgroup no more than on-demand nodes, including the expected interruptions.
+func (p *Purchase) savesDespiteRisk(o *Offer, group string, isElastic bool) bool {
+	price := p.likelyPrice(o)
+	alternative := cmp.Or(float64(p.onDemandPrice(o)), price/assumedSpotShare)
+	return withDelay(price, p.delayByInterruptions(o, group, isElastic)) <= alternative
 }
 
 // SelectsKind reports whether the queue may buy nodes of both kinds that are large enough for a pod, but the pod's node selector and
 // affinity accept only the Spot nodes or, if spot is false, only the on-demand nodes.
 func (p *Purchase) SelectsKind(pod *snapshot.Pod, spot bool) bool {
-	if pod.Object == nil {
+	if pod.Object == nil || (pod.Object.Spec.NodeSelector == nil && pod.Object.Spec.Affinity == nil) {
 		return false
 	}
 	affinity := nodeaffinity.GetRequiredNodeAffinity(pod.Object)

@@ -98,6 +98,9 @@ type setback struct {
 	before []boughtNode
 	// progress measures how far the best attempt got before the role was stuck, as the number of changes in the model.
 	progress int
+	// asked has, by rank, the offers that noteRefusals has dealt with in the version askedIn of the model.
+	asked   []bool
+	askedIn uint64
 }
 
 // noteLimit records a limit that was reached. If several limits are reached, the result does not depend on their order. A limit that ends

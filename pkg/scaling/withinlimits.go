@@ -25,10 +25,18 @@ func (m *Market) onSale(queue string, p *snapshot.Pod) (groups []*snapshot.NodeG
 	return groups
 }
 
+// startsOfWork returns the policy for the starts of the gang's pods. It is nil if there is none, or if the pods only stand for spare capacity.
+func (p *Purchase) startsOfWork() *limits.Starts {
+	if p.starts == nil || (p.replaces == nil && p.Snapshot.Gang(p.gang.ID) == nil) {
+		return nil
+	}
+	return p.starts
+}
+
 // isExempt reports whether a pod may get a new node beyond the limits of its queue.
 func (b *buyer) isExempt(pod *snapshot.Pod, g *snapshot.NodeGroup) bool {
-	isForWork := b.replaces != nil || b.Snapshot.Gang(b.gang.ID) != nil
-	return b.starts != nil && isForWork && b.starts.BuysOnCredit(b.gang, pod, g)
+	starts := b.startsOfWork()
+	return starts.MayHaveCredit(b.gang, pod) && starts.BuysOnCredit(b.gang, pod, g)
 }
 
 // takeFor counts a new node for a pod against the limits, or returns the limit that forbids it.

@@ -31,6 +31,9 @@ type Account struct {
 	// paths caches the results of along.
 	paths   map[string][]*usage
 	cluster usage
+	// ofProviders caches usedOfProvider until the cluster's tally has had more changes than ofProvidersAfter.
+	ofProviders      map[string]int64
+	ofProvidersAfter int
 
 	// requests has the open requests by their names and their instances. Their queues are charged for the whole nodes.
 	requests map[string]*snapshot.CapacityRequest
@@ -53,6 +56,8 @@ type usage struct {
 	staying tally
 	// growth is how much the placements and evictions of this decision have added to staying.
 	growth tally
+	// mayFall is the part of the tally for unused nodes of which pods might not pay as much.
+	mayFall amount
 	// busyMilliGPU is what the running pods and the open requests have asked for.
 	busyMilliGPU int64
 	// plannedMilliGPU is the part of the tally's GPUs that this decision buys, or keeps room for.
@@ -173,8 +178,13 @@ func (l *Account) addUnused(idle map[string]bool) {
 				continue
 			}
 			l.unused[i.ID] = l.pathOf(i.Queue)
+			in, n := g.In(i.Zone), l.snapshot.Node(i.Node)
+			podsPayAsMuch := n != nil && l.tariff.PodsPayAll(g, n) && l.tariff.Bill(n).Hourly >= in.Price
 			for _, q := range l.unused[i.ID] {
-				l.of(q).add(g.In(i.Zone), 1)
+				u := l.of(q)
+				if u.add(in, 1); !podsPayAsMuch {
+					u.mayFall = u.mayFall.plus(amountOfNodes(in, 1), 1)
+				}
 			}
 		}
 	}
@@ -244,19 +254,25 @@ func (l *Account) Nodes(group string) int { return l.cluster.nodesByGroup[group]
 func (l *Account) maxNodesOf(g *snapshot.NodeGroup) (most int64, providerLimit string) {
 	most = int64(g.Max)
 	for _, limit := range g.ProviderLimits {
-		left := limit.Max
-		for _, other := range l.snapshot.NodeGroups {
-			for _, shared := range other.ProviderLimits {
-				if shared.Name == limit.Name && other.Name != g.Name {
-					left -= shared.PerNode * int64(l.cluster.nodesByGroup[other.Name])
-				}
-			}
-		}
+		left := limit.Max - l.usedOfProvider(limit.Name) + limit.PerNode*int64(l.Nodes(g.Name))
 		if n := max(0, left) / limit.PerNode; n < most {
 			most, providerLimit = n, limit.Name
 		}
 	}
 	return most, providerLimit
+}
+
+// usedOfProvider returns how much of a provider's limit all node groups use together.
+func (l *Account) usedOfProvider(limit string) int64 {
+	if l.ofProviders == nil || l.ofProvidersAfter != l.cluster.changes {
+		l.ofProviders, l.ofProvidersAfter = map[string]int64{}, l.cluster.changes
+		for _, g := range l.snapshot.NodeGroups {
+			for _, shared := range g.ProviderLimits {
+				l.ofProviders[shared.Name] += shared.PerNode * int64(l.Nodes(g.Name))
+			}
+		}
+	}
+	return l.ofProviders[limit]
 }
 
 // windowEnd returns the time at which the number of nodes that were bought for a queue in the preceding hour drops to most. The empty name

@@ -73,6 +73,7 @@ func (a amount) beyond(b amount) amount {
 type tally struct {
 	amount
 	nodesByGroup map[string]int
+	changes      int
 }
 
 // count adds a multiple of an amount.
@@ -81,6 +82,7 @@ func (t *tally) count(group string, a amount, factor int) {
 		t.nodesByGroup = map[string]int{}
 	}
 	t.amount = t.plus(a, factor)
+	t.changes++
 	if a.nodesInGroup != 0 {
 		t.nodesByGroup[group] += a.nodesInGroup * factor
 	}

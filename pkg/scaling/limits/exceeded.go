@@ -36,14 +36,13 @@ func (e *Exceeded) IsExceededAlone() bool { return e.AllowsNothing() || e.Needed
 // AllowsNothing reports whether the limit is zero, in which case raising other limits would not help.
 func (e *Exceeded) AllowsNothing() bool { return e.Allowed == 0 }
 
-// isExceeded compares the nodes with what is left of the limit. A limit on GPUs concerns nodes without GPUs only if it is zero, which is
+// isExceeded compares what nodes need with what is left of a limit. A limit on GPUs concerns nodes without GPUs only if it is zero, which is
 // the documented way to forbid all purchases.
-func (e *Exceeded) isExceeded() bool {
-	needed := e.Needed()
-	if e.Kind.Unit() == GPUs && needed == 0 {
-		return e.AllowsNothing()
+func (k Kind) isExceeded(used, needed, allowed int64) bool {
+	if k.Unit() == GPUs && needed == 0 {
+		return allowed == 0
 	}
-	return e.Used+needed > e.Allowed
+	return used+needed > allowed
 }
 
 // Refusal returns the limit that keeps some nodes from being bought for a queue, or nil if there is none. If several limits are exceeded,
@@ -54,11 +53,7 @@ func (l *Account) Refusal(queues []string, g *snapshot.NodeGroup, count int) *Ex
 	if ofQueue != nil && ofQueue.AllowsNothing() {
 		return ofQueue
 	}
-	var queue string
-	if len(queues) > 0 {
-		queue = queues[0]
-	}
-	if spent := l.Budgets.BlocksPurchases(queue); spent != nil {
+	if spent := l.spentBudget(queues); spent != nil {
 		e := spent.Limit()
 		e.Group, e.Count = g, count
 		return e
@@ -70,6 +65,14 @@ func (l *Account) Refusal(queues []string, g *snapshot.NodeGroup, count int) *Ex
 		return l.withEnd(&ofCluster[0])
 	}
 	return l.withEnd(ofQueue)
+}
+
+// spentBudget returns the monthly budget that blocks all purchases for a queue, or nil if there is none.
+func (l *Account) spentBudget(queues []string) *Budget {
+	if len(queues) == 0 {
+		return l.Budgets.BlocksPurchases("")
+	}
+	return l.Budgets.BlocksPurchases(queues[0])
 }
 
 // RestrictsStarts reports whether a limit would still be in the way if the nodes existed.
@@ -122,7 +125,7 @@ func (l *Account) RefusalBeside(others []*snapshot.NodeGroup, queues []string, g
 
 // exceededOfCluster returns all limits of the node group and the cluster that a purchase would exceed.
 func (l *Account) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []Exceeded) {
-	used := l.cluster.seenFrom(g.Name)
+	used, needed := l.cluster.seenFrom(g.Name), amountOfPurchase(g, count)
 	for kind := range NumKinds {
 		allowed, isSet := kind.OfCluster(&l.snapshot.Limits)
 		var providerLimit string
@@ -131,9 +134,8 @@ func (l *Account) exceededOfCluster(g *snapshot.NodeGroup, count int) (all []Exc
 		} else if !isSet || !kind.isMeasured() {
 			continue
 		}
-		e := Exceeded{Kind: kind, Group: g, Count: count, Used: kind.measure(used), Allowed: allowed, ProviderLimit: providerLimit}
-		if e.isExceeded() {
-			all = append(all, e)
+		if used := kind.measure(used); kind.isExceeded(used, kind.measure(needed), allowed) {
+			all = append(all, Exceeded{Kind: kind, Group: g, Count: count, Used: used, Allowed: allowed, ProviderLimit: providerLimit})
 		}
 	}
 	return all
@@ -164,6 +166,7 @@ func (l *Account) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count
 	if len(settings) == 0 && len(queues) > 0 {
 		return []Exceeded{{Kind: NotConfigured, Queue: queues[0], Group: g, Count: count}}
 	}
+	needed := amountOfPurchase(g, count)
 	for k := range settings {
 		limits := &settings[k]
 		e := Exceeded{Kind: NotConfigured, Queue: limits.Queue, Source: limits.Source, Group: g, Count: count}
@@ -176,8 +179,8 @@ func (l *Account) exceededOfQueues(queues []string, g *snapshot.NodeGroup, count
 			if !isSet || !kind.isMeasured() {
 				continue
 			}
-			e.Kind, e.Allowed, e.Used = kind, allowed, used(kind, limits.Queue, g.Name)
-			if e.isExceeded() {
+			if inUse := used(kind, limits.Queue, g.Name); kind.isExceeded(inUse, kind.measure(needed), allowed) {
+				e.Kind, e.Allowed, e.Used = kind, allowed, inUse
 				all = append(all, e)
 			}
 		}

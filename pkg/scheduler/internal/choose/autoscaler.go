@@ -22,6 +22,9 @@ func (ch *Chooser) awaitAutoscaler(item *queue.Item) facts.Result {
 	if len(theirs) == 0 {
 		return facts.Result{}
 	}
+	if len(own.Pods) > 0 && ch.shortfallOf(own).ofNodes && !ch.tryDisplacing(own, rules.Simple, facts.Result{}).Holds {
+		return facts.Result{}
+	}
 	wait, checkpoint := ch.AutoscalerWaits.Of(item.Gang, item.Unit), ch.Journal.Checkpoint()
 	if wait.IsNew && ch.needsNoAutoscaler(item, own, theirs) {
 		return facts.Result{}

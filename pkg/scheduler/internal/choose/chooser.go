@@ -9,7 +9,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
-	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -74,18 +73,14 @@ func (ch *Chooser) Schedule(item *queue.Item) facts.Result {
 func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	checkpoint := ch.Journal.Checkpoint()
 	ch.Promises.Lift(item.Pods)
-	var refusal facts.Result
-	if limit := ch.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
-		// More capacity alone would not help. Only an eviction can bring the queue back within its limit.
-		all := within
-		within = func(w rules.Way) bool { return (w.Evicts || w.Shrinks) && !w.Exchanges && all(w) }
-		refusal = facts.Result{Reason: cluster.ReasonOf(limit), Limit: limit}
-		if ch.Filter.Shunned != nil { // Choosing among the kinds of nodes is slow, and most such items have no way on any kind.
-			result := ch.cheapest(item, within, refusal)
-			if ch.Journal.Rollback(checkpoint); !result.Holds {
-				return result
-			}
-			ch.Promises.Lift(item.Pods)
+	short := ch.shortfallOf(item)
+	within, refusal := short.narrow(within)
+	// Choosing among the kinds of nodes is slow, and most items beyond a limit have no way on any kind. For those that lack nodes, the
+	// choice is quick, and the status depends on it.
+	if short.limit != nil && ch.Filter.Shunned != nil {
+		if result := ch.tryDisplacing(item, within, refusal); !result.Holds {
+			ch.Journal.Rollback(checkpoint)
+			return result
 		}
 	}
 	if savesMoney := ch.Filter.chooseShunned(item); savesMoney {
