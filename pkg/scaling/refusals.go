@@ -41,8 +41,8 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
 		}
 		suits := r.Resource == snapshot.NumDimensions && r.Mismatch == "" && !r.Outlasts && !r.WastesGPUs
-		if suits && o.Backoff.Cause == snapshot.QuotaExceeded && !o.Backoff.OfOtherQuota {
-			r.VCPUs = nodesFor(pods, o) * o.Group.Quota.PerNode
+		if suits {
+			r.VCPUs = o.RefusedVCPUs(pods)
 		}
 		refused := !suits || o.Unavailable != Available
 		if !refused {
@@ -53,4 +53,20 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		}
 	}
 	return refusals
+}
+
+// RefusedVCPUs returns how many vCPUs some equal pods need on the nodes of an offer, or 0 unless their quota has refused those nodes.
+func (o *Offer) RefusedVCPUs(pods []*snapshot.Pod) int {
+	if o.Backoff.Cause != snapshot.QuotaExceeded || o.Backoff.OfOtherQuota {
+		return 0
+	}
+	return o.NodesFor(pods) * o.Group.Quota.PerNode
+}
+
+// NodesFor estimates how many nodes of an offer some equal pods need. It returns 0 if that is unknown.
+func (o *Offer) NodesFor(pods []*snapshot.Pod) int {
+	if o.Template == nil || len(pods) == 0 {
+		return 0
+	}
+	return nodesFor(pods, o)
 }

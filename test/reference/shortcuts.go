@@ -247,5 +247,12 @@ func (x *separator) nodeGroup(original *snapshot.NodeGroup) *snapshot.NodeGroup 
 			g.FailedPodSets = append(g.FailedPodSets, failed)
 		}
 	}
+	g.Refusals = nil
+	for _, refusal := range original.Refusals {
+		for _, hash := range x.hashes[refusal.PodSetHash] {
+			refusal.PodSetHash = hash
+			g.Refusals = append(g.Refusals, refusal)
+		}
+	}
 	return g
 }

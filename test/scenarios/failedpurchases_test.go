@@ -15,9 +15,22 @@ type failureStory struct{ name, events string }
 // failureWorkloads has the cluster, apart from its node groups, and the files that the stories create.
 const failureWorkloads = `
 nodes: [{name: cpu-1, type: m5.4xlarge}]
-queues: [{name: a, quota: 8, gpus: 8}, {name: b, quota: 16, gpus: 16}]
+queues:
+- {name: a, quota: 8, gpus: 8}
+- {name: b, quota: 16, gpus: 16}
+- {name: department, quota: 8, gpus: 8}
+- {name: c, parent: department, quota: 0}
+- {name: d, parent: department, quota: 0}
+-- big-in-c --
+pods: [{name: big, queue: c, cpu: 64, gpus: 8}]
+-- first-in-d --
+pods: [{name: first, queue: d, cpu: 2, gpus: 1}]
+-- unlike --
+pods: [{name: unlike, queue: a, cpu: 60, gpus: 8, annotations: {capmgr.io/expected-runtime: 10m}}]
+-- third --
+pods: [{name: third, queue: a, cpu: 2, gpus: 1}]
 -- big --
-pods: [{name: big, queue: a, cpu: 64, gpus: 8}]
+pods: [{name: big, queue: a, cpu: 64, gpus: 8, annotations: {capmgr.io/expected-runtime: 10m}}]
 -- train --
 rayClusters: [{name: train, queue: a, workers: [{name: gpu, replicas: 8, min: 8, max: 8, cpu: 3, gpus: 1}]}]
 -- first --
@@ -178,5 +191,64 @@ reconnect-zone us-east-1c
 pass 80m
 expect raycluster/train Running
 expect-headline Healthy`},
+	})
+}
+
+// firstRefusal lets the small job overtake the large one 30 minutes after the cloud has refused it. Room is held again an hour later.
+const firstRefusal = `
+pass 10m
+create first
+pass 15m
+expect pod/first WaitingForQuota
+pass 10m
+expect pod/first Running
+expect-headline g5.48xlarge
+`
+
+// secondRefusal empties the queue once more. The next pause lasts for two hours.
+const secondRefusal = `pass 90m
+create second
+pass 1h
+expect pod/second WaitingForQuota
+finish pod/first
+pass 25m
+expect pod/second WaitingForQuota
+pass 20m
+expect pod/second Running
+pass 90m
+create third
+pass 5m
+expect pod/third Running
+`
+
+func TestRefusedLargeJob(t *testing.T) {
+	const soldOut = "refuse @48xlarge insufficient capacity\n"
+	playFailureStories(t, []failureStory{
+		{"sold out", soldOut + "create big" + firstRefusal + secondRefusal + `expect-text pod/big insufficient capacity for g5.48xlarge
+expect-overview insufficient capacity for g5.48xlarge`},
+		{"above the quota", "vcpu-quota 64\ncreate big" + firstRefusal + secondRefusal + `expect-text pod/big no room for its 192 vCPUs
+expect-overview no room for its 192 vCPUs`},
+		{"two different large jobs", soldOut + "create big\ncreate unlike" + firstRefusal + secondRefusal},
+		{"the pause survives a crash", soldOut + "create big" + firstRefusal + "pass 20m crash\ncreate second\npass 5m\nexpect pod/second Running"},
+		{"a short shortage costs no turn", soldOut + `create big
+pass 10m
+create first
+pass 10m
+expect-text pod/first insufficient capacity for g5.48xlarge
+expect-headline no capacity for g5.48xlarge
+accept @48xlarge
+pass 8m
+expect pod/big Running`},
+		{"free room is used during the pause", soldOut + "create big" + firstRefusal + `accept @48xlarge
+finish pod/first
+pass 6m
+expect pod/big Running`},
+		{"the limit of a parent", soldOut + `create big-in-c
+pass 10m
+create first-in-d
+pass 15m
+expect pod/first WaitingForQuota
+pass 10m
+expect pod/first Running`},
 	})
 }

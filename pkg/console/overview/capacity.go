@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -20,32 +21,82 @@ import (
 // waitForCloud reports a gang for which the cloud refuses to launch nodes.
 func (f *finder) waitForCloud(w waiter) {
 	g := f.Snapshot.NodeGroup(w.status.Obstacle.RefusedNodeGroup)
+	var b scaling.Backoff
 	if g != nil {
 		g = f.inFullSubnet(g)
+		b = backoffInAllZones(g, f.Snapshot.Now)
 	}
-	if g == nil || !scaling.BackoffOf(g, f.Snapshot.Now).Active() {
+	if !b.Active() {
 		f.waitForMessage(w)
 		return
 	}
-	b := scaling.BackoffOf(g, f.Snapshot.Now)
-	id := "refused/" + b.Cause + "/" + g.Name
 	problem := f.refusedRequest
-	switch b.Cause {
-	case snapshot.InsufficientCapacity:
-		id = strings.Join([]string{"refused", b.Cause, g.InstanceType, g.Zone, g.CapacityType}, "/")
+	if b.Cause == snapshot.InsufficientCapacity {
 		problem = f.noCapacity
-	case snapshot.SubnetFull:
-		id = "refused/" + b.Cause + "/" + g.Zone
-	case snapshot.QuotaExceeded:
-		if !b.OfOtherQuota {
-			id, problem = "refused/"+b.Cause+"/"+g.InstanceType+"/"+g.CapacityType, f.noQuota
-		}
+	} else if b.Cause == snapshot.QuotaExceeded && !b.OfOtherQuota {
+		problem = f.noQuota
 	}
-	f.wait(id, w, func(all []waiter) finding {
+	f.wait(refusalID(b.Cause, g), w, func(all []waiter) finding {
 		p := problem(g, all)
 		p.Since, p.Action = b.First, message.Format("capmgr tries again at %s", Clock(b.Until, f.Snapshot.Now))
 		return p
 	})
+}
+
+// backoffInAllZones returns the back-off of a node group. If each of its zones is sold out, it returns the back-off that ends first.
+func backoffInAllZones(g *snapshot.NodeGroup, now time.Time) (first scaling.Backoff) {
+	if b := scaling.BackoffOf(g, now); b.Active() {
+		return b
+	}
+	for _, z := range g.Zones {
+		switch b := scaling.BackoffOf(g.In(z.Name), now); {
+		case z.NotSold:
+		case b.Cause != snapshot.InsufficientCapacity:
+			return scaling.Backoff{}
+		case !first.Active() || b.Until.Before(first.Until):
+			first = b
+		}
+	}
+	return first
+}
+
+// isRefusedAtItsTurn reports whether a gang waits for a limit, but would have started if the cloud had had its nodes.
+func (f *finder) isRefusedAtItsTurn(w waiter) bool {
+	r, reason := f.Snapshot.RefusalOf(w.Gang), w.status.Reason
+	waitsForLimit := reason == plan.WaitingForQuota || reason == plan.ScalingLimitReached || reason == plan.BudgetExceeded
+	return r != nil && waitsForLimit && !w.status.Obstacle.AwaitsNodeGroup
+}
+
+// waitForRefusedTurn reports such a gang with the shortage, because a higher limit would not help it.
+func (f *finder) waitForRefusedTurn(w waiter) {
+	r := f.Snapshot.RefusalOf(w.Gang)
+	g, problem := f.Snapshot.NodeGroup(r.Group), f.noCapacity
+	if r.VCPUs > 0 {
+		problem = f.noQuota
+	}
+	isShortage := r.VCPUs > 0 || r.Cause == snapshot.InsufficientCapacity
+	if !isShortage || !f.Snapshot.Now.Before(r.KeepsRoomUntil().Add(time.Hour)) { // An older shortage may well be over.
+		f.waitForMessage(w)
+		return
+	}
+	f.wait(refusalID(r.Cause, g), w, func(all []waiter) finding {
+		p := problem(g, all)
+		p.Since, p.Action = r.First, actionOf(all[0])
+		return p
+	})
+}
+
+// refusalID is the same for the node groups that the cloud refuses for the same cause.
+func refusalID(cause string, g *snapshot.NodeGroup) string {
+	switch cause {
+	case snapshot.InsufficientCapacity:
+		return strings.Join([]string{"refused", cause, g.InstanceType, g.Zone, g.CapacityType}, "/")
+	case snapshot.QuotaExceeded:
+		return strings.Join([]string{"refused", cause, g.InstanceType, g.CapacityType}, "/")
+	case snapshot.SubnetFull:
+		return "refused/" + cause + "/" + g.Zone
+	}
+	return "refused/" + cause + "/" + g.Name
 }
 
 // inFullSubnet returns a group in the first of its zones whose subnet is full, or else the group itself. Of all failures in a single
@@ -89,9 +140,9 @@ func (f *finder) noCapacity(g *snapshot.NodeGroup, all []waiter) finding {
 // otherGroup suggests another node group that has at least as many GPUs per node, and that the cloud has not refused.
 func (f *finder) otherGroup(refused *snapshot.NodeGroup, all []waiter) (message.Text, suggestion) {
 	for _, g := range f.Snapshot.NodeGroups {
-		if g.Template == nil || refused.Template == nil ||
+		if g.Name == refused.Name || g.Template == nil || refused.Template == nil ||
 			g.Template.Allocatable.MilliGPU < refused.Template.Allocatable.MilliGPU ||
-			scaling.BackoffOf(g, f.Snapshot.Now).Active() || g.ObservationError != "" {
+			backoffInAllZones(g, f.Snapshot.Now).Active() || g.ObservationError != "" {
 			continue
 		}
 		needed, suffices := whatif.NodesFor(f.Snapshot, gangsOf(all), g)

@@ -64,6 +64,8 @@ func (f *finder) addBlocked(w waiter) {
 // noteWait lists a wait that can end by itself, if an administrator could end it sooner.
 func (f *finder) noteWait(w waiter) {
 	switch reason := w.status.Reason; {
+	case f.isRefusedAtItsTurn(w):
+		f.waitForRefusedTurn(w)
 	case reason == plan.WaitingForQuota || reason == plan.NonPreemptibleOverQuota:
 		f.waitForLimit(w)
 	case w.status.Obstacle.AwaitsNodeGroup:

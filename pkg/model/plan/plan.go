@@ -49,6 +49,8 @@ type Plan struct {
 
 	// Remedies for faulty nodes stay in effect until the next plan replaces them.
 	Remedies snapshot.Remedies `json:"-"`
+	// Refusals has the gangs whose turn this decision has found to be in vain.
+	Refusals []snapshot.Refusal `json:"-"`
 	// Readmitted are running gangs whose new labels apply from now on. See snapshot.Admission.
 	Readmitted []snapshot.GangID `json:"-"`
 	// TakenLosses has the keys of the snapshot's losses whose room has gone to other work.

@@ -288,6 +288,8 @@ type NodeGroup struct {
 	Outage            *Outage            // Outage is nil while new nodes are expected to work.
 	KubeletRejections []KubeletRejection // KubeletRejections is sorted by pod class.
 
+	// Refusals has the gangs that have had their turn in vain, because the group provided no nodes.
+	Refusals []Refusal
 	// ZoneOutage is an outage in one of the Zones. It is the Outage of the view of that zone.
 	ZoneOutage *Outage
 	// FailedZones has the zones in which no node has become usable since a purchase has failed, with the time of that purchase. The groups

@@ -93,6 +93,8 @@ func Backoff(g *snapshot.NodeGroup, f scaling.Backoff) string {
 	return text
 }
 
+const raiseQuotaAdvice = "Ask an administrator to have the quota of the cloud account raised"
+
 // refusalAdvice says who can help if the cloud will keep refusing the nodes of an offer. It is empty if waiting may be enough.
 func refusalAdvice(o *scaling.Offer) string {
 	if o.Unavailable == scaling.NotSold {
@@ -106,7 +108,7 @@ func refusalAdvice(o *scaling.Offer) string {
 	case "", scaling.SpotInterrupted, snapshot.InsufficientCapacity, snapshot.Throttled:
 		return ""
 	case snapshot.QuotaExceeded:
-		return "Ask an administrator to have the quota of the cloud account raised"
+		return raiseQuotaAdvice
 	case snapshot.NodeGroupFull:
 		return "Ask an administrator to make room for more instances in node group " + o.Group.Name
 	}

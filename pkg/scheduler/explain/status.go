@@ -120,6 +120,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	if (r.Protected != nil && !r.Holds) || place <= maxPlaces {
 		s.Message = t.withOthers
 	}
+	x.addRefusal(g, r, &s)
 	if place == 1 {
 		x.addFragmentation(r, &s)
 	}

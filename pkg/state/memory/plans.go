@@ -19,6 +19,7 @@ func (m *Memory) Remember(p *plan.Plan, decided func(snapshot.GangID) *snapshot.
 	m.recordFailedStarts(p, decided)
 	m.recordTransits(p, decided)
 	m.recordWorkerLosses(p)
+	m.recordRefusals(p.Refusals, decided)
 	for _, workload := range p.TakenLosses {
 		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = true })
 		delete(m.Vacancies, workload)

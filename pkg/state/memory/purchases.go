@@ -1,6 +1,11 @@
 package memory
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
 
 // Purchase is a number of nodes that were bought together, for the limit on new nodes per hour.
 type Purchase struct {
@@ -20,6 +25,8 @@ type Launches struct {
 	LastUsable time.Time `json:"lastUsable,omitzero"`
 	// Zones is missing in what earlier releases have saved.
 	Zones map[string]ZoneLaunches `json:"zones,omitempty"`
+	// Refusals is the field of the same name in snapshot.NodeGroup. It is replaced and never modified.
+	Refusals []snapshot.Refusal `json:"refusals,omitempty"`
 }
 
 // ZoneLaunches is the evidence about new nodes of a group in one zone. It outlasts the CapacityRequests, which are deleted with their gangs.
@@ -36,4 +43,27 @@ func (l Launches) UsableIn(zone string) time.Time {
 		return l.LastUsable
 	}
 	return l.Zones[zone].LastUsable
+}
+
+// recordRefusals adds the refusals of a decision. It forgets those that they replace, and those of gangs that no longer wait.
+func (m *Memory) recordRefusals(added []snapshot.Refusal, decided func(snapshot.GangID) *snapshot.Gang) {
+	isOver := func(r snapshot.Refusal) bool {
+		g := decided(r.Gang)
+		hasStarted := g != nil && g.HasRunningPods() && g.BelowMinimumSince.IsZero()
+		return g == nil || g.End != nil || g.PodSetHash != r.PodSetHash || hasStarted ||
+			slices.ContainsFunc(added, func(newer snapshot.Refusal) bool { return newer.PodSetHash == r.PodSetHash })
+	}
+	for group, l := range m.Launches {
+		if slices.ContainsFunc(l.Refusals, isOver) {
+			l.Refusals = slices.DeleteFunc(slices.Clone(l.Refusals), isOver)
+			m.Launches[group] = l
+		}
+	}
+	for k, r := range added {
+		isRepeated := slices.ContainsFunc(added[:k], func(first snapshot.Refusal) bool { return first.PodSetHash == r.PodSetHash })
+		if l, isKnown := m.Launches[r.Group]; isKnown && !isRepeated {
+			l.Refusals = append(slices.Clone(l.Refusals), r)
+			m.Launches[r.Group] = l
+		}
+	}
 }

@@ -43,6 +43,8 @@ type Holds struct {
 	places []*cluster.KeptPlace
 	// trials counts the gangs of each queue for which HoldTurn has been tried.
 	trials map[*queue.Queue]int
+	// hasHeldRefused is true once holdRefused has run.
+	hasHeldRefused bool
 }
 
 // refuse returns why an item has to give back the capacity that it has found, or nil if it may keep it.

@@ -13,6 +13,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // A gang that needs most of a limit never starts while smaller ones take whatever becomes free. Later work therefore has to leave it room.
@@ -28,16 +29,27 @@ const (
 
 // HoldTurn holds room for a gang that has found none in its turn, unless an earlier gang of its queue has such a hold.
 func (hs *Holds) HoldTurn(r *facts.Result) {
-	if r.Item == nil || r.Item.Unit != nil || r.MaxGPUs > 0 || hs.limitingQueue(r) == nil {
+	if r.Item == nil || r.Item.Unit != nil || r.MaxGPUs > 0 {
 		return
 	}
+	if lacksOnlyNodes(r) {
+		hs.noteRefusal(r)
+	}
 	q := hs.Queues.Of(r.Item.Gang.Queue)
-	top := hs.highestLimit(q)
-	if hs.trials[q] == maxHoldTrials || !hs.isOverdue(r.Item.Gang, top) {
+	if hs.trials[q] == maxHoldTrials || (!lacksOnlyNodes(r) && hs.limitingQueue(r) == nil) {
+		return
+	}
+	first, top := r.Item, hs.highestLimit(q)
+	if !hs.mayHold(first.Gang, r, top) {
 		return
 	}
 	hs.trials[q]++
-	if h, helps := hs.holdFor(*r, top, func(item *queue.Item) bool { return item.Gang.Queue == q.Name }); helps {
+	// Work that is as large as a refused gang has not overtaken it by being small.
+	isRefused := lacksOnlyNodes(r)
+	isRival := func(item *queue.Item) bool {
+		return item.Gang.Queue == q.Name && (!isRefused || isSmaller(item, first))
+	}
+	if h, helps := hs.holdFor(*r, top, isRival); helps {
 		hs.all, hs.trials[q] = append(hs.all, h), maxHoldTrials
 	}
 }
@@ -46,6 +58,7 @@ func (hs *Holds) HoldTurn(r *facts.Result) {
 // gangs below that parent ahead of time.
 func (ch *Chooser) holdTurnsBelow(top *queue.Queue) {
 	hs := ch.Holds
+	ch.holdRefused()
 	if len(top.Children) == 0 || hs.trials[top] > 0 {
 		return
 	}
@@ -60,7 +73,7 @@ func (ch *Chooser) holdTurnsBelow(top *queue.Queue) {
 		checkpoint := ch.Journal.Checkpoint()
 		r := ch.Take(first, func(w rules.Way) bool { return rules.Simple(w) && !w.Evicts })
 		ch.Journal.Rollback(checkpoint)
-		if !r.Holds && hs.limitingQueue(&r) == nil {
+		if !hs.mayHold(first.Gang, &r, top) {
 			continue
 		}
 		if h, helps := hs.holdFor(r, top, func(item *queue.Item) bool { return hs.overtakesFromOutside(item, first, top) }); helps {
@@ -68,6 +81,14 @@ func (ch *Chooser) holdTurnsBelow(top *queue.Queue) {
 		}
 	}
 	hs.all, hs.trials[top] = append(hs.all, found...), maxHoldTrials
+}
+
+// mayHold reports whether room may be held for a gang with a result. A gang that has just been refused keeps only the room that it has.
+func (hs *Holds) mayHold(g *gang.Info, r *facts.Result, top *queue.Queue) bool {
+	if r.Holds || lacksOnlyNodes(r) {
+		return hs.keepsRoom(g) || hs.isOverdue(g, top)
+	}
+	return hs.limitingQueue(r) != nil && hs.isOverdue(g, top)
 }
 
 // overdueBelow returns the overdue gangs at the front of the queues below a parent, the oldest first.
@@ -87,20 +108,24 @@ func (hs *Holds) overdueBelow(top *queue.Queue) (overdue []*queue.Item) {
 // overtakesFromOutside reports whether an item of another queue has to leave room for a gang. Only later and smaller work has to, so that
 // fair shares still decide between equal gangs, and no two gangs wait for each other. Work that could stop the gang does not have to either.
 func (hs *Holds) overtakesFromOutside(item, first *queue.Item, top *queue.Queue) bool {
-	q, contested := hs.Queues.Of(item.Gang.Queue), first.Request.Dominant()
+	q := hs.Queues.Of(item.Gang.Queue)
 	if q.Name == first.Gang.Queue || !q.IsBelow(top) {
 		return false
 	}
 	isLater := item.Unit != nil || item.Gang.Created.After(first.Gang.Created)
-	isSmaller := contested.Of(item.Request) < contested.Of(first.Request)
-	return isLater && isSmaller && !hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: first.Gang, Request: first.Request})
+	return isLater && isSmaller(item, first) && !hs.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: first.Gang, Request: first.Request})
+}
+
+func isSmaller(item, first *queue.Item) bool {
+	contested := first.Request.Dominant()
+	return contested.Of(item.Request) < contested.Of(first.Request)
 }
 
 // holdFor returns a hold against some rivals, and whether the gang could start if they waited. A rival may still start if it fits beside
 // the gang once the work that was there before the hold has ended.
 func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.Item) bool) (h hold, helps bool) {
-	first, ending := r.Item, []*gang.Info(nil)
-	if !r.Holds {
+	first, ending, hasRoom := r.Item, []*gang.Info(nil), r.Holds || lacksOnlyNodes(&r)
+	if !hasRoom {
 		ending = hs.worthAwaiting(first.Gang, top)
 	}
 	if !hs.tryAfter(first, ending).Holds {
@@ -117,7 +142,7 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 		if trials++; trials <= maxHoldTrials || obstacle.Holds {
 			obstacle = hs.tryAfter(first, earlier)
 		}
-		if found.Item.Gang.Queue == first.Gang.Queue { // The gang's own turn has shown which limit it waits for.
+		if found.Item.Gang.Queue == first.Gang.Queue && !hasRoom { // The gang's own turn has shown which limit it waits for.
 			return !obstacle.Holds && hs.usesLimitOf(&r, found)
 		}
 		return hs.usesLimitOf(&obstacle, found)
@@ -169,8 +194,16 @@ func (hs *Holds) isWorthAwaiting(g, first *gang.Info, from time.Time) bool {
 	return !outlasts && !hs.HasPassed(start.Add(maxHold))
 }
 
-// holdsFrom returns the time from which room may be held for a gang. One that has lost pods has had its turn already.
+// holdsFrom returns the time from which room may be held for a gang.
 func (hs *Holds) holdsFrom(g *gang.Info) time.Time {
+	if r := hs.refusalOf(g); r != nil {
+		return times.Latest(hs.overdueFrom(g), r.NextHold())
+	}
+	return hs.overdueFrom(g)
+}
+
+// overdueFrom returns when a gang has been overtaken for long enough. One that has lost pods has had its turn already.
+func (hs *Holds) overdueFrom(g *gang.Info) time.Time {
 	if g.Place.IsFirst {
 		return g.WaitingSince()
 	}

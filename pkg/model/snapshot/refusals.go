@@ -1,0 +1,50 @@
+package snapshot
+
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/util/backoff"
+)
+
+// Refusal says that a gang had room within all limits, but got no nodes. Holding that room is costly, because the other work of the queue
+// has to wait until the room is free. So the gang keeps it only for a while, and room is held for it again after a growing pause. Equal
+// gangs share one Refusal.
+type Refusal struct {
+	Gang       GangID `json:"gang"`
+	PodSetHash string `json:"podSetHash"`
+	// Count is the number of turns that the gang has had in vain. First and Last are when the first and the last of them began.
+	Count int       `json:"count"`
+	First time.Time `json:"first"`
+	Last  time.Time `json:"last"`
+
+	// Group is a node group that would suit the gang. Cause is that of its LaunchFailure, or empty if its nodes have not worked.
+	Group string `json:"group"`
+	Cause string `json:"cause,omitempty"`
+	// Nodes is how many nodes of the group the gang needs. The refusal ends when any purchase gets as many.
+	Nodes int `json:"nodes"`
+	// VCPUs is how much of the group's VCPUQuota the gang needs. It is 0 unless that quota is the cause.
+	VCPUs int `json:"vcpus,omitempty"`
+}
+
+// refusedTurn is how long a refused gang keeps its room. Most shortages are over by then.
+const refusedTurn = 30 * time.Minute
+
+// KeepsRoomUntil returns the end of the gang's last turn.
+func (r *Refusal) KeepsRoomUntil() time.Time { return r.Last.Add(refusedTurn) }
+
+// NextHold returns the time from which room may be held for the gang again.
+func (r *Refusal) NextHold() time.Time {
+	return r.KeepsRoomUntil().Add(backoff.Doubling{First: time.Hour, Max: LongestWastePause}.After(r.Count))
+}
+
+// RefusalOf returns the refusal of a gang or an equal one, or nil if there is none.
+func (s *Snapshot) RefusalOf(g *Gang) *Refusal {
+	for _, group := range s.NodeGroups {
+		for k := range group.Refusals {
+			if r := &group.Refusals[k]; r.PodSetHash == g.PodSetHash {
+				return r
+			}
+		}
+	}
+	return nil
+}
