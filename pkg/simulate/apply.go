@@ -199,6 +199,9 @@ func (e *executor) evict(s plan.Evict) {
 			e.skip(s, "pod %s no longer exists", ref.Name)
 			continue
 		}
+		if s.SparesRetries {
+			e.cluster.Untrack(p)
+		}
 		if name := e.cluster.Evict(p, s.IgnoresBudgets); name != "" {
 			e.skipped = append(e.skipped,
 				fmt.Sprintf("evict pod %s: the PodDisruptionBudget %s allows no disruption", ref.Name, name))

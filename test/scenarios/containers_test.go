@@ -29,7 +29,7 @@ func runContainers(s *scenario, args []string) (string, error) {
 		return "", err
 	}
 	var c fakekubelet.Container
-	lacksAddress := false
+	lacksAddress, hasFailedSubmitter := false, false
 	for _, arg := range args[1:] {
 		switch key, value, _ := strings.Cut(arg, "="); key {
 		case "work":
@@ -46,6 +46,8 @@ func runContainers(s *scenario, args []string) (string, error) {
 		case "crash", "oom":
 			c.Crashes, c.OutOfMemory = math.MaxInt, key == "oom"
 			c.CrashAfter, err = parseDuration(value)
+		case "submitter-fails":
+			hasFailedSubmitter = true
 		case "times":
 			c.Crashes, err = strconv.Atoi(value)
 		default:
@@ -61,6 +63,9 @@ func runContainers(s *scenario, args []string) (string, error) {
 		case pattern.MatchString(p.Name):
 			bound := state.PodScheduledCondition(p).LastTransitionTime.Time
 			next := c.SetStatus(p, since.Add(max(0, bound.Sub(since))), now)
+			if hasFailedSubmitter {
+				failSubmitter(p)
+			}
 			if lacksAddress {
 				next = s.reportMissingAddress(p, bound)
 			}
@@ -71,6 +76,18 @@ func runContainers(s *scenario, args []string) (string, error) {
 		return time.Time{}
 	})
 	return "", nil
+}
+
+// failSubmitter gives a Ray head the status that it has when the submitter of SidecarMode has failed. KubeRay never restarts such a head.
+func failSubmitter(p *corev1.Pod) {
+	ended := corev1.ContainerState{Terminated: &corev1.ContainerStateTerminated{ExitCode: 1}}
+	p.Spec.RestartPolicy = corev1.RestartPolicyNever
+	p.Status.ContainerStatuses = append(p.Status.ContainerStatuses[:1:1], corev1.ContainerStatus{Name: ray.SubmitterContainer, State: ended})
+	for k := range p.Status.Conditions {
+		if c := &p.Status.Conditions[k]; c.Type == corev1.PodReady {
+			c.Status = corev1.ConditionFalse
+		}
+	}
 }
 
 // reportMissingAddress returns the time of the next event. The kubelet tries about every 15 seconds, but its event recorder soon lets

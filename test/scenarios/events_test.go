@@ -196,7 +196,7 @@ var events = map[string]struct {
 	"budget":      {2, "NAME N: a PodDisruptionBudget allows N disruptions", budget},
 	"protect":     {2, "pod/NAME|NODE ANNOTATION: set the annotation to true", protect},
 
-	"containers":        {2, "PATTERN work|no-image|no-secret|no-address|pull=D|load=D|crash=D|oom=D|times=N...: what they do from now on", runContainers},
+	"containers":        {2, "PATTERN work|no-image|no-secret|no-address|pull=D|load=D|crash=D|oom=D|submitter-fails|times=N...: what they do from now on", runContainers},
 	"create-submitter":  {1, "rayjob/NAME: KubeRay creates the Job NAME-submitter", createSubmitter},
 	"karpenter-refuses": {2, "pod/NAME TEXT: Karpenter says in an event why it adds no node", karpenterRefuses},
 	"has-image":         {2, "NODE IMAGE: its kubelet lists a large image", hasImage},

@@ -22,7 +22,8 @@ var mishaps = map[string]func(*scenario, *corev1.Pod) error{
 	"node-vanishes": func(s *scenario, p *corev1.Pod) error { return s.world.DeleteNode(p.Spec.NodeName) },
 	"node-hangs": func(s *scenario, p *corev1.Pod) error {
 		s.deleteNodeAfter(p.Spec.NodeName, 6*time.Hour) // An administrator steps in if capmgr does not.
-		return s.world.LoseNode(p.Spec.NodeName)
+		s.world.CutPower(p.Spec.NodeName)
+		return nil
 	},
 	"node-is-drained": func(s *scenario, p *corev1.Pod) error {
 		_, err := cordon(true)(s, []string{p.Spec.NodeName})

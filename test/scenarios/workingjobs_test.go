@@ -99,7 +99,8 @@ func (s *scenario) workersOf(j *rayv1.RayJob) (workers []types.UID) {
 		return nil
 	}
 	for _, p := range store.Owned[*corev1.Pod](s.world.Objects, rc.UID) {
-		if p.Labels[ray.GroupLabel] != ray.HeadGroup && p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil {
+		isAlive := p.Status.Phase == corev1.PodRunning && p.DeletionTimestamp == nil && !s.world.IsDead(p.Spec.NodeName)
+		if p.Labels[ray.GroupLabel] != ray.HeadGroup && isAlive {
 			workers = append(workers, p.UID)
 		}
 	}

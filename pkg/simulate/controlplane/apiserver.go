@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/fit"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -43,7 +44,23 @@ type APIServer struct {
 	pacer       *pacer
 	containers  *containerRunner
 	limit       podLimit
+	causes      map[types.UID]deletionCause
+	// deadSince has the nodes that have lost their power, even if Kubernetes has not noticed that yet.
+	deadSince map[string]time.Time
 }
+
+// deletionCause is what the controller of a pod can tell about its deletion.
+type deletionCause int
+
+const (
+	disrupted deletionCause = iota + 1 // The pod has the condition DisruptionTarget.
+	untracked                          // It has lost the finalizer without which its Job does not count it.
+)
+
+// Untrack removes the finalizer of a Job's pod.
+func (a *APIServer) Untrack(p *corev1.Pod) { a.causes[p.UID] = untracked }
+
+func (a *APIServer) markDisrupted(p *corev1.Pod) { a.causes[p.UID] = max(a.causes[p.UID], disrupted) }
 
 // Put creates or replaces an object of any kind. The API server owns the object from then on.
 func (a *APIServer) Put(o store.Object) {
@@ -66,6 +83,7 @@ func (a *APIServer) Delete(o store.Object) {
 	if p, is := o.(*corev1.Pod); is && p.DeletionTimestamp == nil && !Terminated(p) {
 		a.announceLoss(p)
 	}
+	delete(a.causes, o.GetUID())
 }
 
 // putPod stores a pod. A pod that gets a node runs at once.
@@ -157,6 +175,7 @@ func (a *APIServer) Evict(p *corev1.Pod, force bool) (blockedBy string) {
 		b.Status.DisruptionsAllowed--
 		a.Put(b)
 	}
+	a.markDisrupted(p)
 	a.deletePod(p, a.Now)
 	return ""
 }

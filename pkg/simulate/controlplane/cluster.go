@@ -23,6 +23,10 @@ type Cluster struct {
 	// CompletesRollouts lets the new version of a Deployment or RayService replace the old one. Without it, both versions stay, because
 	// only the real program knows when it serves.
 	CompletesRollouts bool
+	// JobsNeverWait makes Jobs replace each lost pod at once and without limit. It is for Jobs that only stand for the gangs of a trace.
+	JobsNeverWait bool
+	// HeadTimeout is how long KubeRay waits for the head of a running RayJob before it fails the job for good.
+	HeadTimeout time.Duration
 	// RayAutoscaler removes the surplus workers of the RayClusters that enable it.
 	RayAutoscaler RayAutoscaler
 
@@ -31,6 +35,7 @@ type Cluster struct {
 	apps      *appsController
 	operators *genericOperator
 	kubeRay   *kubeRayOperator
+	heads     *headWatcher
 }
 
 // Capmgr is what the cluster needs to know from the manager that runs in it.
@@ -51,16 +56,19 @@ type Capmgr interface {
 // New returns a cluster without objects.
 func New(now time.Time, capmgr Capmgr) *Cluster {
 	api := &APIServer{Now: now, Objects: store.New(), capmgr: capmgr, limit: defaultPodLimit()}
+	api.causes, api.deadSince = map[types.UID]deletionCause{}, map[string]time.Time{}
 	api.pacer = &pacer{api: api, backlogs: map[types.UID]*backlog{}}
 	api.containers = &containerRunner{api: api, settled: map[types.UID]bool{}}
 	c := &Cluster{
-		APIServer: api,
-		kubelets:  &kubelets{api: api, hanging: map[types.UID]bool{}},
-		devices:   newDRADriver(api),
-		apps:      &appsController{api: api},
-		operators: newGenericOperator(api, capmgr.Kinds),
+		APIServer:   api,
+		HeadTimeout: defaultHeadTimeout,
+		kubelets:    &kubelets{api: api, hanging: map[types.UID]bool{}},
+		devices:     newDRADriver(api),
+		apps:        &appsController{api: api},
+		operators:   newGenericOperator(api, capmgr.Kinds),
 	}
 	c.kubeRay = &kubeRayOperator{api: api, stopped: &c.KubeRayStopped, autoscaler: &c.RayAutoscaler}
+	c.heads = &headWatcher{api: api, kubeRay: c.kubeRay, timeout: &c.HeadTimeout, silent: map[types.UID]silence{}}
 	// The controllers run in this order. The ones that remove pods come before the ones that replace them.
 	api.controllers = []controller{
 		&garbageCollector{api: api, deletedAt: map[types.UID]time.Time{}},
@@ -69,11 +77,14 @@ func New(now time.Time, capmgr Capmgr) *Cluster {
 		c.devices,
 		&holderCollector{api: api, unused: capmgr.UnusedGPUHolders},
 		api.pacer,
-		&jobController{api: api, operator: c.operators},
+		&jobController{
+			api: api, operator: c.operators, isHasty: &c.JobsNeverWait, backoffs: map[types.UID]*jobBackoff{}, counted: map[types.UID]bool{},
+		},
 		c.apps,
 		c.operators,
 		&podCopier{api: api, operator: c.operators},
 		c.kubeRay,
+		c.heads,
 		&rolloutController{api: api, apps: c.apps, isEnabled: &c.CompletesRollouts},
 		&claimController{api: api},
 		api.containers,

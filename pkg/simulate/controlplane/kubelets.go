@@ -57,5 +57,5 @@ func (k *kubelets) runDue() {
 
 func (k *kubelets) canStop(p *corev1.Pod) bool {
 	n := store.Get[*corev1.Node](k.api.Objects, "", p.Spec.NodeName)
-	return !k.hanging[p.UID] && (n == nil || unreachableTaint(n) == nil)
+	return !k.hanging[p.UID] && !k.api.IsDead(p.Spec.NodeName) && (n == nil || unreachableTaint(n) == nil)
 }

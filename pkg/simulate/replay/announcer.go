@@ -97,6 +97,7 @@ func (a *announcer) forecast(s *simulate.ClusterSnapshot, checker *fit.Checker) 
 	if err != nil {
 		return 0, err
 	}
+	w.JobsNeverWait = true
 	f := simulate.NewForecast(w)
 	f.OnlyKnownEnds = true
 	for more := true; more && steps < maxForecastSteps; steps++ {

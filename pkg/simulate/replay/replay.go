@@ -123,6 +123,7 @@ func (r *Replay) newCapmgrRun() (*capmgrRun, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.JobsNeverWait = true
 	w.LimitPods(maxTracePods, fmt.Errorf("the jobs have more than %d pods at once; simulate a shorter trace", maxTracePods))
 	for _, q := range r.queues() {
 		w.PutQueue(q.DeepCopy())

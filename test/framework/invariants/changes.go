@@ -12,6 +12,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate/controlplane"
 )
 
 // LimitQueue sets the limit of a queue, in GPUs or CPU cores.
@@ -67,17 +68,10 @@ func update[T metav1.Object](w *World, namespace, name string, put, change func(
 	return fmt.Errorf("update %s/%s: not found", namespace, name)
 }
 
-// LoseNode stops the kubelet of a node, as if the machine had lost power. The node lifecycle controller taints the node, and deletes its
+// LoseNode lets Kubernetes notice that the kubelet of a node has stopped. The node lifecycle controller taints the node, and deletes its
 // pods later. The pods remain until the node is deleted or its kubelet is back.
 func (w *World) LoseNode(name string) error {
-	return w.ChangeNode(name, func(n *corev1.Node) {
-		setReady(n, corev1.ConditionUnknown, w.Now)
-		n.Spec.Taints = append(n.Spec.Taints, corev1.Taint{
-			Key:       corev1.TaintNodeUnreachable,
-			Effect:    corev1.TaintEffectNoExecute,
-			TimeAdded: &metav1.Time{Time: w.Now},
-		})
-	})
+	return w.ChangeNode(name, func(n *corev1.Node) { controlplane.MarkUnreachable(n, w.Now) })
 }
 
 // RecoverNode makes a node Ready again.
