@@ -72,7 +72,7 @@ spec:
     metadata: {labels: {app: kuberay-operator}}
     spec:
       nodeName: cpu-1
-      containers: [{name: kuberay-operator, image: quay.io/kuberay/operator}]`
+      containers: [{name: kuberay-operator, image: quay.io/kuberay/operator, env: [{name: RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS, value: "3600"}]}]`
 
 // keepDashboards moves the dashboards of the Ray heads into a process that outlives this one. KubeRay cannot run a RayJob without them.
 func keepDashboards(ctx context.Context, s *stack.Stack, dashboards *fakedashboard.Server) error {

@@ -129,7 +129,9 @@ func startGuideEnv(t *testing.T) *testEnv {
 		t.Fatal(err)
 	}
 	// The operator runs as a process. This is its Deployment in deploy/kind.
-	s.create(t, deploymentOn("cpu-1", "kuberay-operator", "quay.io/kuberay/operator:v1.8.0"))
+	operator := deploymentOn("cpu-1", "kuberay-operator", "quay.io/kuberay/operator:v1.8.0")
+	operator.Spec.Template.Spec.Containers[0].Env = []corev1.EnvVar{{Name: "RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS", Value: "3600"}}
+	s.create(t, operator)
 	plugin := podLabels("device-plugin")
 	s.create(t, &appsv1.DaemonSet{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "kube-system", Name: "device-plugin"}, Spec: appsv1.DaemonSetSpec{

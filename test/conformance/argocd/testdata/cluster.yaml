@@ -46,4 +46,4 @@ spec:
   template:
     metadata: {labels: {app: kuberay}}
     spec:
-      containers: [{name: kuberay-operator, image: "quay.io/kuberay/operator:v1.8.0"}]
+      containers: [{name: kuberay-operator, image: "quay.io/kuberay/operator:v1.8.0", env: [{name: RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS, value: "3600"}]}]

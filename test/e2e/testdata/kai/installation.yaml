@@ -84,7 +84,7 @@ spec:
     spec:
       nodeName: cpu-1
       containers:
-      - {name: kuberay-operator, image: "quay.io/kuberay/operator:v1.8.0", args: [--batch-scheduler=kai-scheduler]}
+      - {name: kuberay-operator, image: "quay.io/kuberay/operator:v1.8.0", env: [{name: RAYJOB_STATUS_CHECK_TIMEOUT_SECONDS, value: "3600"}], args: [--batch-scheduler=kai-scheduler]}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
