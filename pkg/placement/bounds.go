@@ -68,7 +68,7 @@ func RunsOf(pods []*snapshot.Pod) iter.Seq[[]*snapshot.Pod] {
 
 // isHopeless reports whether no further round can place the pods. Only the caller knows how much its suppliers can provide.
 func (p *placer) isHopeless() bool {
-	if len(p.search.Suppliers) > 0 {
+	if p.search.IsHopeless || len(p.search.Suppliers) > 0 {
 		return p.search.IsHopeless
 	}
 	for run := range RunsOf(p.pods) {

@@ -34,7 +34,7 @@ type Search struct {
 	AnyDomain bool
 	// AnyCost ends the search at the first placement, instead of looking for a cheaper one.
 	AnyCost bool
-	// IsHopeless is true if the suppliers are known to provide too little. The search then makes one round, which tells them why.
+	// IsHopeless is true if the search is known to fail. It then makes only the first round, from which its suppliers learn why.
 	IsHopeless bool
 
 	// pods has all pods that are being placed.

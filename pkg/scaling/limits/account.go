@@ -60,6 +60,8 @@ type usage struct {
 	mayFall amount
 	// busyMilliGPU is what the running pods and the open requests have asked for.
 	busyMilliGPU int64
+	// heldMilliGPU is the part of staying that pods hold, which leaves out their share of free GPUs and the nodes that are being bought.
+	heldMilliGPU int64
 	// plannedMilliGPU is the part of the tally's GPUs that this decision buys, or keeps room for.
 	plannedMilliGPU int64
 	// limits is nil until Account.SettingsAlong needs it.
@@ -158,7 +160,10 @@ func (l *Account) addNodes() {
 			u.count(g.Name, a, 1)
 			u.busyMilliGPU += a.requestedMilliGPU
 		})
-		l.charge(n, all.staying, func(u *usage, a amount) { u.staying.count(g.Name, a, 1) })
+		l.charge(n, all.staying, func(u *usage, a amount) {
+			u.staying.count(g.Name, a, 1)
+			u.heldMilliGPU += a.held()
+		})
 		// A node with GPU pods of other schedulers is not charged as idle, because these pods have taken it from the queue that bought it.
 		// The metric capmgr_unmanaged_gpus shows such GPUs.
 		if len(all.gangs) == 0 && !all.unmanaged {

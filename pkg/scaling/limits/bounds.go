@@ -95,7 +95,7 @@ func (c *Ceiling) addRoomsOf(s *Settings) {
 // unused nodes, but may pay less for some of them once they have pods.
 func (c *Ceiling) AllowForStarts() {
 	for k := range c.rooms {
-		if r := &c.rooms[k]; r.restrictsStarts {
+		if r := &c.rooms[k]; r.restrictsStarts && !c.account.looksAhead {
 			r.toBuy += r.kind.measure(c.account.used(r.queue).mayFall)
 		}
 	}
@@ -228,8 +228,8 @@ func (c *Ceiling) addVacancy(pods int, unitsOf func(*room) int64) {
 // Reaches reports whether the nodes that have been added may hold a number of pods.
 func (c *Ceiling) Reaches(pods int) bool {
 	// A purchase is checked against what the queue pays now. That includes all that a start is checked against, unless the queue's share
-	// of some node is about to grow because other pods leave it.
-	sharesRoom := c.existing > 0 && !c.account.nodes.HasTerminatingPods()
+	// of some node is about to grow because other pods leave it. A purchase for a later time is checked like a start.
+	sharesRoom := c.existing > 0 && (c.account.looksAhead || !c.account.nodes.HasTerminatingPods())
 	existing, bought, together := c.existing, c.bought, math.Inf(1)
 	for k := range c.rooms {
 		r := &c.rooms[k]

@@ -118,6 +118,7 @@ func (l *Account) countTouched(t *touchedNode, factor int) {
 	l.charge(n, t.staying, func(u *usage, a amount) {
 		u.staying.count(n.Group, a, factor)
 		u.growth.count(n.Group, a, factor)
+		u.heldMilliGPU += a.held() * int64(factor)
 	})
 }
 

@@ -41,6 +41,8 @@ type Starts struct {
 	// predecessors and stopped are the caches of predecessorsOf and withStopped.
 	predecessors map[*gang.Info][]*gang.Info
 	stopped      map[*gang.Info]snapshot.Loss
+	// unchecked caches uncheckedGPUs.
+	unchecked *int64
 }
 
 // NewStarts returns the Starts of a decision. onSale returns the node groups from which a queue could get a node for a pod now.

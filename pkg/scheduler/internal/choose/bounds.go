@@ -5,6 +5,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -17,17 +18,31 @@ type shortfall struct {
 	limit *queue.Exceeded
 	// ofNodes is true if the nodes that exist, are on their way or can be bought cannot hold the item, whatever the reason is.
 	ofNodes bool
+	// isFinal is true if no victims could make up for these nodes either.
+	isFinal bool
 }
 
 // shortfallOf returns the shortfall of an item whose pods have no place in the model.
-func (ch *Chooser) shortfallOf(item *queue.Item) shortfall {
-	if limit := ch.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
+func (fi *Finder) shortfallOf(item *queue.Item) shortfall {
+	switch limit := fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); {
+	case limit != nil:
 		return shortfall{limit: limit}
+	case fi.isBeyondAllWays(item):
+		return shortfall{ofNodes: true, isFinal: true}
 	}
-	// Without node groups, each search counts the free capacity by itself. A gang with promises may free more by giving them up, and one
-	// that has bought nodes waits for them even if its pods do not seem to fit there.
-	mayHaveMore := ch.Market == nil || len(ch.Nodes.PlacedSince(0, item.Gang.ID)) > 0 || ch.Purchases[item.Gang.ID] != nil
-	return shortfall{ofNodes: !mayHaveMore && !ch.NewPurchase(item.Gang).MayHold(item.Pods)}
+	return shortfall{ofNodes: fi.canCount(item) && !fi.NewPurchase(item.Gang).MayHold(item.Pods)}
+}
+
+// canCount reports whether the model shows all that an item could get. A gang with promises may free more by giving them up, and one that
+// has bought nodes waits for them even if its pods do not seem to fit there. Without node groups, each search counts by itself.
+func (fi *Finder) canCount(item *queue.Item) bool {
+	g := item.Gang
+	return fi.Market != nil && len(item.Pods) > 0 && fi.Purchases[g.ID] == nil && len(fi.Nodes.PlacedSince(0, g.ID)) == 0
+}
+
+// isBeyondAllWays reports whether the scaling limits refuse an item even if it evicts everything that it may.
+func (fi *Finder) isBeyondAllWays(item *queue.Item) bool {
+	return fi.canCount(item) && fi.Starts.ExceedsMaxGPUs(item.Gang, item.Pods, func() int64 { return fi.Victims.MostInOwnQueue(item.Gang) })
 }
 
 // narrow returns the ways of a scope that are worth trying, and the refusal that they begin with.
@@ -37,20 +52,30 @@ func (s shortfall) narrow(within rules.Scope) (rules.Scope, facts.Result) {
 		return func(w rules.Way) bool { return (w.Evicts || w.Shrinks) && !w.Exchanges && within(w) },
 			facts.Result{Reason: cluster.ReasonOf(s.limit), Limit: s.limit}
 	case s.ofNodes:
-		return func(w rules.Way) bool {
-			return (displaces(w) || explains(w) || w.Promised || w.AsksAutoscaler) && within(w)
-		}, facts.Result{}
+		return func(w rules.Way) bool { return (s.mayBeMadeUpBy(w) || explains(w)) && within(w) }, facts.Result{}
 	}
 	return within, facts.Result{}
+}
+
+// mayBeMadeUpBy reports whether a way may hold capacity for an item that is short of nodes.
+func (s shortfall) mayBeMadeUpBy(w rules.Way) bool {
+	switch {
+	case w.Promised, w.Shrinks, w.Rearranges, w.Exchanges: // The bounds do not cover what these hold or take back.
+		return true
+	case w.Evicts, w.AsksAutoscaler: // The other pods of an item that asks the autoscaler may evict.
+		return !s.isFinal
+	}
+	return false
 }
 
 // displaces reports whether a way takes capacity from other pods.
 func displaces(w rules.Way) bool { return w.Evicts || w.Shrinks || w.Rearranges }
 
-// explains reports whether the status needs a way even if it is known to fail. One says why the pods fit on no existing node, and the other
-// why no nodes are bought.
+// explains reports whether the status needs a way even if it is known to fail. These say why the pods fit on no existing node, why no nodes
+// are bought, and which work is protected from them. Their searches are told that they are hopeless, and stop after the first round.
 func explains(w rules.Way) bool {
-	return rules.OnlyFree(w) || w == rules.Way{UpTo: placement.Purchased}
+	return rules.OnlyFree(w) || w == rules.Way{UpTo: placement.Purchased} ||
+		w == rules.Way{UpTo: placement.Terminating, Evicts: true, Victims: preempt.Permitted}
 }
 
 // tryDisplacing reports whether an item has a way within a scope that displaces other pods. It changes nothing. Most items with a shortfall

@@ -25,7 +25,7 @@ func (fi *Finder) evict(item *queue.Item, w rules.Way) facts.Result {
 	var protected *preempt.Protection
 	var err error
 	if !buys {
-		p := preemptorOf(item, placement.Search{UpTo: w.UpTo})
+		p := preemptorOf(item, placement.Search{UpTo: w.UpTo, IsHopeless: fi.isBeyondAllWays(item)})
 		p.Victims, p.IsGentle = w.Victims, w.Gentle
 		victims, protected, err = fi.Preemption.Evict(p)
 	} else if !fi.hasUnusedNodeFor(item) {
