@@ -22,7 +22,7 @@ func (ch *Chooser) awaitAutoscaler(item *queue.Item) facts.Result {
 	if len(theirs) == 0 {
 		return facts.Result{}
 	}
-	if ch.Finder.shortfallOf(own).ofNodes && !ch.tryDisplacing(own, rules.Simple, facts.Result{}).Holds {
+	if ch.Finder.deficitOf(own).ofNodes && !ch.tryDisplacing(own, rules.Simple, facts.Result{}).Holds {
 		return facts.Result{}
 	}
 	wait, checkpoint := ch.AutoscalerWaits.Of(item.Gang, item.Unit), ch.Journal.Checkpoint()

@@ -12,8 +12,8 @@ import (
 // Most gangs in a backlog cannot start, and every decision finds that out again. Before any way is tried, counting therefore shows what an
 // item is short of, and the ways that could not make up for it are left out. Nothing is remembered for the next decision.
 
-// shortfall is what keeps an item from starting unless other pods give way. The zero value rules out nothing.
-type shortfall struct {
+// deficit is what keeps an item from starting unless other pods give way. The zero value rules out nothing.
+type deficit struct {
 	// limit is set if the item exceeds the limit of a Queue.
 	limit *queue.Exceeded
 	// ofNodes is true if the nodes that exist, are on their way or can be bought cannot hold the item, whatever the reason is.
@@ -22,15 +22,15 @@ type shortfall struct {
 	isFinal bool
 }
 
-// shortfallOf returns the shortfall of an item whose pods have no place in the model.
-func (fi *Finder) shortfallOf(item *queue.Item) shortfall {
+// deficitOf returns the deficit of an item whose pods have no place in the model.
+func (fi *Finder) deficitOf(item *queue.Item) deficit {
 	switch limit := fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); {
 	case limit != nil:
-		return shortfall{limit: limit}
+		return deficit{limit: limit}
 	case fi.isBeyondAllWays(item):
-		return shortfall{ofNodes: true, isFinal: true}
+		return deficit{ofNodes: true, isFinal: true}
 	}
-	return shortfall{ofNodes: fi.canCount(item) && !fi.NewPurchase(item.Gang).MayHold(item.Pods)}
+	return deficit{ofNodes: fi.canCount(item) && !fi.NewPurchase(item.Gang).MayHold(item.Pods)}
 }
 
 // canCount reports whether the model shows all that an item could get. A gang with promises may free more by giving them up, and one that
@@ -46,7 +46,7 @@ func (fi *Finder) isBeyondAllWays(item *queue.Item) bool {
 }
 
 // narrow returns the ways of a scope that are worth trying, and the refusal that they begin with.
-func (s shortfall) narrow(within rules.Scope) (rules.Scope, facts.Result) {
+func (s deficit) narrow(within rules.Scope) (rules.Scope, facts.Result) {
 	switch {
 	case s.limit != nil: // More capacity alone would not help. Only an eviction can bring the queue back within its limit.
 		return func(w rules.Way) bool { return (w.Evicts || w.Shrinks) && !w.Exchanges && within(w) },
@@ -58,7 +58,7 @@ func (s shortfall) narrow(within rules.Scope) (rules.Scope, facts.Result) {
 }
 
 // mayBeMadeUpBy reports whether a way may hold capacity for an item that is short of nodes.
-func (s shortfall) mayBeMadeUpBy(w rules.Way) bool {
+func (s deficit) mayBeMadeUpBy(w rules.Way) bool {
 	switch {
 	case w.Promised, w.Shrinks, w.Rearranges, w.Exchanges: // The bounds do not cover what these hold or take back.
 		return true
@@ -78,7 +78,7 @@ func explains(w rules.Way) bool {
 		w == rules.Way{UpTo: placement.Terminating, Evicts: true, Victims: preempt.Permitted}
 }
 
-// tryDisplacing reports whether an item has a way within a scope that displaces other pods. It changes nothing. Most items with a shortfall
+// tryDisplacing reports whether an item has a way within a scope that displaces other pods. It changes nothing. Most items with a deficit
 // have none, so this is asked before any work that only an item with a way needs.
 func (ch *Chooser) tryDisplacing(item *queue.Item, within rules.Scope, refusal facts.Result) facts.Result {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())

@@ -73,7 +73,7 @@ func (ch *Chooser) Schedule(item *queue.Item) facts.Result {
 func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	checkpoint := ch.Journal.Checkpoint()
 	ch.Promises.Lift(item.Pods)
-	short := ch.Finder.shortfallOf(item)
+	short := ch.Finder.deficitOf(item)
 	within, refusal := short.narrow(within)
 	// Choosing among the kinds of nodes is slow, and most items beyond a limit have no way on any kind. For those that lack nodes, the
 	// choice is quick, and the status depends on it.
