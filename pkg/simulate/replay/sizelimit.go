@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -18,6 +19,11 @@ const (
 // These efforts were measured with the published traces and with backlogs.
 const (
 	effortPerJob, effortPerGPU, effortPerWaitingJob = 50, 0.1, 0.5
+	// effortPerOffer is for each node group in each of its zones.
+	effortPerOffer = 4
+	// effortPerLimitedLine is for each queue and size of which jobs wait at their queue's maxGPUs. Every decision has to find out whether
+	// other nodes or held room would let them start, and the replay is repeated without the limit.
+	effortPerLimitedLine = 55
 	// nodesPerJob is the number of further nodes that double the decisions for a job. Beyond maxBoots, they boot in the same seconds.
 	nodesPerJob, maxBoots = 8, 100
 	// runtimesFactor is the price of declared runtimes, which cause forecasts and make the waiting jobs differ.
@@ -48,10 +54,15 @@ func (r *Replay) affordableJobs() int {
 	}
 	cluster, slots := roughCluster{gpus: r.mostGPUs(pools)}, float64(pools[0].slots)
 	lines, whole, total := map[lineKey]bool{}, r.wholeBacklog(), 0.0
+	limited, offers := limitedQueues{replay: r, byName: map[string]*limitedQueue{}}, 0
+	for _, g := range r.groups() {
+		offers += max(1, len(g.Zones))
+	}
 	for k, j := range r.Jobs {
 		lines[r.lineOf(j)] = true
 		waiting := min(cluster.start(j), whole+max(frontJobs, minFrontJobs*len(lines)))
 		effort := effortPerJob + float64(cluster.used)*(1/slots+effortPerGPU) + float64(waiting)*effortPerWaitingJob
+		effort += float64(offers*effortPerOffer + min(limited.start(j), len(lines))*effortPerLimitedLine)
 		if j.Expected > 0 {
 			effort *= runtimesFactor
 		}
@@ -62,6 +73,36 @@ func (r *Replay) affordableJobs() int {
 		}
 	}
 	return len(r.Jobs)
+}
+
+// limitedQueues estimates the backlog of the queues for which the configuration sets maxGPUs.
+type limitedQueues struct {
+	replay  *Replay
+	byName  map[string]*limitedQueue
+	waiting int
+}
+
+type limitedQueue struct {
+	roughCluster
+	waiting int
+}
+
+// start starts a job within the limit of its queue, and returns how many jobs have been waiting in all such queues.
+func (all *limitedQueues) start(j Job) (waiting int) {
+	config, name := all.replay.Config, all.replay.queueOf(j)
+	scaling := cmp.Or(config.Queues[name].Scaling, config.Defaults.Scaling)
+	if scaling == nil || scaling.MaxGPUs == nil {
+		return all.waiting
+	}
+	q := all.byName[name]
+	if q == nil {
+		q = &limitedQueue{roughCluster: roughCluster{gpus: int(*scaling.MaxGPUs)}}
+		all.byName[name] = q
+	}
+	all.waiting -= q.waiting
+	q.waiting = q.start(j)
+	all.waiting += q.waiting
+	return all.waiting
 }
 
 // roughCluster is a number of GPUs on which jobs start strictly in their order.
