@@ -1,0 +1,67 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"runtime/debug"
+
+	"github.com/capmgr/capmgr/test/bench/team"
+)
+
+// teamSize is a size of the example team.
+type teamSize struct{ gpus, waiting int }
+
+var (
+	ordinaryTeam = teamSize{gpus: 100, waiting: 100}
+	largeTeam    = teamSize{gpus: 1000, waiting: 1000}
+)
+
+// These limit what planning the purchase for one job may cost. Like the limits of the obstacles, they leave about half as much again.
+const maxAllocationsPerPurchase, maxEvaluatedPerPurchase = 13_500, 1200
+
+// measure judges the example team by counts that do not depend on the processor. The times are only reported.
+func (s teamSize) measure(_ context.Context, b *bench) ([]measure, error) {
+	defer debug.SetGCPercent(debug.SetGCPercent(100))
+	t, err := team.New(s.gpus)
+	if err != nil {
+		return nil, err
+	}
+	t.Measure() // The first cycle fills the caches of the fit check.
+	first, times := cycles(t, b.rounds)
+	jobs := 0
+	for _, count := range first.Reasons {
+		jobs += count
+	}
+	name := fmt.Sprintf("purchases for %d jobs", jobs)
+	out := []measure{
+		over(name, "CPU ms", 0, times),
+		perJob(name, "allocations", first.Allocations, jobs, maxAllocationsPerPurchase),
+		perJob(name, "evaluations", first.Evaluated, jobs, maxEvaluatedPerPurchase),
+	}
+	for _, o := range team.Obstacles {
+		b.say("%s", o.Name)
+		t, idle, err := team.Waiting(s.gpus, s.waiting, o)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", o.Name, err)
+		}
+		c, times := cycles(t, b.rounds)
+		out = append(out,
+			over(fmt.Sprintf("%s: a cycle with %d waiting jobs", o.Name, s.waiting), "CPU ms", 0, times),
+			perJob(o.Name, "allocations", c.Allocations-idle.Allocations, s.waiting, o.MaxAllocations),
+			perJob(o.Name, "evaluations", c.Evaluated-idle.Evaluated, s.waiting, o.MaxEvaluated))
+	}
+	return out, nil
+}
+
+// cycles repeats a cycle, and returns the last one with the times of all.
+func cycles(t *team.Team, rounds int) (last team.Cycle, times []float64) {
+	for range rounds {
+		last = t.Measure()
+		times = append(times, milli(last.Processor))
+	}
+	return last, times
+}
+
+func perJob(name, unit string, count int64, jobs int, limit int64) measure {
+	return over(name+": "+unit, "per job", float64(limit), []float64{float64(count) / float64(jobs)})
+}
