@@ -91,7 +91,7 @@ func (s *rayTestEnv) addNamespace(t *testing.T, name string) {
 }
 
 // startRayEnv starts a cluster with the newest KubeRay, or another version of it.
-func startRayEnv(ctx context.Context, dir, kuberay string) (*rayTestEnv, error) {
+func startRayEnv(ctx context.Context, dir, kuberay string, operatorEnv ...string) (*rayTestEnv, error) {
 	dashboards, err := fakedashboard.Start(ctx)
 	if err != nil {
 		return nil, err
@@ -116,7 +116,7 @@ queues: {admission: {admission: SuspendUntilAdmitted}, suspended: {admission: Su
 	}
 	started, err := stack.Start(ctx, stack.Options{
 		Dir: filepath.Join(dir, "stack"), Config: path, Audit: true, Proxy: proxy.URL,
-		KubeRay: localcluster.KubeRay{Version: kuberay, Dashboards: dashboards.URL},
+		KubeRay: localcluster.KubeRay{Version: kuberay, Dashboards: dashboards.URL, Env: operatorEnv},
 	})
 	if err != nil {
 		return nil, errors.Join(err, dashboards.Stop(), proxy.Stop())

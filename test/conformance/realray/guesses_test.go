@@ -9,6 +9,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
 // The programs in this file look as if they could do without a worker. Their RayJobs have no retries of their own.
@@ -46,7 +48,41 @@ func TestShortStartRunsAgain(t *testing.T) {
 		must(t, err)
 		s.awaitSuccess(t, job)
 		s.checkRunAgain(t, job, "fewer workers than its replicas")
+		if job.Annotations[v1alpha1.LastErrorAnnotation] == "" {
+			t.Error("the error of the first run was not kept")
+		}
 	}, onBothRays...)
+}
+
+// TestBugOnSpotRunsOnce has a program that fails by its own mistake on Spot nodes, none of which is interrupted.
+func TestBugOnSpotRunsOnce(t *testing.T) {
+	play(t, func(t *testing.T, s stage) {
+		job := s.startJob(t, "guesses", "has_a_bug")
+		s.awaitWork(t, job, 2)
+		s.write(t, "finish", "")
+		s.awaitJob(t, job, "the failure", func() bool { return ptr.Deref(job.Status.Failed, 0) > 0 })
+		runs := readRecords[int](t, s.env, "runs.jsonl")
+		if status := job.Status; status.JobDeploymentStatus != rayv1.JobDeploymentStatusFailed || len(runs) != 1 {
+			t.Errorf("got the status %s after %d runs, want Failed after 1", status.JobDeploymentStatus, len(runs))
+		}
+	}, story{current, false, spot})
+}
+
+// TestInterruptedJobRunsAgain has a program that fails when it loses a worker. It gets its retry only at the notice.
+func TestInterruptedJobRunsAgain(t *testing.T) {
+	play(t, func(t *testing.T, s stage) {
+		job := s.startJob(t, "guesses", "restartable")
+		s.awaitWork(t, job, 2)
+		if limit := ptr.Deref(job.Spec.BackoffLimit, 0); limit != 0 {
+			t.Errorf("got backoffLimit %d before the notice, want 0", limit)
+		}
+		s.disturb(t)()
+		s.write(t, "finish", "")
+		s.awaitSuccess(t, job)
+		if limit := ptr.Deref(job.Spec.BackoffLimit, 0); limit != 1 {
+			t.Errorf("got backoffLimit %d after the notice, want 1", limit)
+		}
+	}, story{current, false, spot})
 }
 
 // TestLongTasksSurvive takes a worker four times, which is once more than a task may be retried.

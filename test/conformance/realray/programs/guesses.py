@@ -68,7 +68,16 @@ def counts_gpus() -> None:
     ray.get([actor.predict.remote() for actor in actors])
 
 
+def has_a_bug() -> None:
+    """Append a line for each run, and then fail by its own mistake."""
+    long_tasks()
+    with (STORAGE / "runs.jsonl").open("a") as runs:
+        runs.write("1\n")
+    column = "label"
+    raise KeyError(column)
+
+
 if __name__ == "__main__":
     (STORAGE / "workers").mkdir(exist_ok=True)
     ray.init()
-    {f.__name__: f for f in (long_tasks, stages, restartable, counts_gpus)}[sys.argv[2]]()
+    {f.__name__: f for f in (long_tasks, stages, restartable, counts_gpus, has_a_bug)}[sys.argv[2]]()
