@@ -50,8 +50,8 @@ type history struct {
 	lastBind time.Time
 }
 
-// attempt identifies a gang's purchases from a node group.
-type attempt struct{ gang, group string }
+// attempt identifies a gang's purchases from a node group in one zone.
+type attempt struct{ gang, group, zone string }
 
 func (j *Judge) past() *history {
 	if j.history == nil {
@@ -112,7 +112,7 @@ func (h *history) noteFailures(s *snapshot.Snapshot, p *plan.Plan) {
 				h.hasFailed[part.Group] = true
 			}
 			if g := s.Gang(r.Gang); g != nil && len(r.Nodes) == 1 && update.Reason == "ProvisionTimeout" {
-				h.timedOut[attempt{g.Ref().String(), r.Nodes[0].Group}] = true
+				h.timedOut[attempt{g.Ref().String(), r.Nodes[0].Group, r.Nodes[0].Zone}] = true
 			}
 		}
 	}

@@ -19,13 +19,14 @@ type purchase struct {
 	gangs []*gang
 	// nodes has the node group of each node.
 	nodes []*simulate.Group
+	parts []plan.RequestedNodes
 }
 
 func (d *decision) purchaseFor(g *gang) purchase {
 	p := purchase{gangs: only(d.gangs, func(other *gang) bool { return other == g || d.waitsLike(g, other) })}
 	for _, step := range d.plan.Steps {
 		if request, buys := step.(plan.CreateCapacityRequest); buys && slices.Contains(p.gangs, d.gang(request.Gang)) {
-			p.nodes = append(p.nodes, d.nodesOfRequest(request)...)
+			p.nodes, p.parts = append(p.nodes, d.nodesOfRequest(request)...), append(p.parts, request.Purchases...)
 		}
 	}
 	return p
@@ -93,10 +94,11 @@ func areEqualPods(a, b *gang) bool {
 	return a.priority == b.priority && a.runtime == b.runtime && equality.Semantic.DeepEqual(a.roles[0].template.Spec, b.roles[0].template.Spec)
 }
 
-// checkTurns reports a violation if a gang tries the node group again whose nodes have just failed to join, although others are untried.
+// checkTurns reports a violation if a gang tries the node group and zone again whose nodes have just failed to join, although other groups
+// are untried.
 func (d *decision) checkTurns(g *gang) {
 	bought := d.purchaseFor(g)
-	isRetry := slices.ContainsFunc(bought.nodes, func(group *simulate.Group) bool { return d.history.timedOut[attempt{g.key(), group.Name}] })
+	isRetry := slices.ContainsFunc(bought.parts, func(n plan.RequestedNodes) bool { return d.history.timedOut[attempt{g.key(), n.Group, n.Zone}] })
 	if !isRetry || len(bought.gangs) > 1 {
 		return
 	}
