@@ -50,8 +50,8 @@ type Group struct {
 	Stock int
 	// OutOfCapacity reports whether a zone can launch only reserved instances at the given time. It may be nil.
 	OutOfCapacity func(zone string, at time.Time) bool
-	// ExceedsQuota reports whether the account's quota has no room for one more instance. It may be nil.
-	ExceedsQuota func() bool
+	// QuotaRoom returns how many more instances the account's quota allows. It is nil if there is no quota.
+	QuotaRoom func() int
 	// CutOffZones has the zones whose instances never join the cluster.
 	CutOffZones []string
 	// ListError makes listing the group fail.
@@ -142,7 +142,7 @@ func (g *Group) launchIn(zone string, now time.Time, count int, token, request s
 			}
 			break
 		}
-		if i.Reservation == "" && g.ExceedsQuota != nil && g.ExceedsQuota() {
+		if i.Reservation == "" && g.QuotaRoom != nil && g.QuotaRoom() <= 0 {
 			err = &cloud.PartialLaunchError{Group: g.Name, Asked: count, Got: len(ids), Err: cloud.ErrQuota}
 			break
 		}

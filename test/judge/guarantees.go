@@ -14,6 +14,8 @@ import (
 type Guarantees struct {
 	// IsIdle reports whether the GPUs of a workload do nothing, as its metrics would show. It may be nil.
 	IsIdle func(name string) bool
+	// OnSale says what a launch in a node group would yield. If it is nil, the judge does not ask why work waits.
+	OnSale func(group string) Sale
 
 	limits Limits
 	// before and now are the last two views.
@@ -22,6 +24,7 @@ type Guarantees struct {
 	// reported has the latest statuses, by the UID of the top owner.
 	reported map[types.UID]Status
 	stops    []*stop
+	waits    map[types.UID]*wait
 	money    money
 	health   health
 	// spent has the least that each queue has spent in this month, and highestRate the most that its pods have cost in an hour.
@@ -88,6 +91,7 @@ func (j *Guarantees) observe(isByCapmgr bool) {
 		j.checkProgress(w)
 	}
 	j.checkOwners()
+	j.checkWaits()
 }
 
 func (j *Guarantees) violated(g Guarantee, rule, format string, args ...any) {

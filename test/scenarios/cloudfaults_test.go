@@ -1,10 +1,13 @@
 package scenarios
 
 import (
+	"math"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
+	"github.com/capmgr/capmgr/test/judge"
 )
 
 // This file has the events for faults that affect several node groups at once.
@@ -33,12 +36,16 @@ func setVCPUQuota(s *scenario, args []string) (string, error) {
 		}
 	}
 	for name, needed := range vcpus {
-		s.world.Groups[name].ExceedsQuota = func() bool {
-			total := needed
+		g := s.world.Groups[name]
+		if g.QuotaRoom = nil; quota == 0 {
+			continue
+		}
+		g.QuotaRoom = func() int {
+			left := quota
 			for other, each := range vcpus {
-				total += each * int64(len(s.world.Groups[other].Instances))
+				left -= each * int64(len(s.world.Groups[other].Instances))
 			}
-			return quota > 0 && total > quota
+			return int(max(0, left) / needed)
 		}
 	}
 	return "", nil
@@ -53,4 +60,22 @@ func cutOffZone(isCutOff bool) event {
 		}
 		return "", nil
 	}
+}
+
+// onSale tells the judge what a launch in a group would yield.
+func (s *scenario) onSale(group string) judge.Sale {
+	g := s.world.Groups[group]
+	sale := judge.Sale{Nodes: math.MaxInt, MilliCPU: g.Shape.MilliCPU, Memory: g.Shape.Memory}
+	zones := g.Zones
+	if len(zones) == 0 {
+		zones = []string{g.Zone}
+	}
+	works := func(zone string) bool { return !slices.Contains(g.CutOffZones, zone) && !g.Refuses(zone, s.world.Now) }
+	isUsual := g.LaunchError == nil && g.ListError == nil && g.Daemons == nil && len(g.Reservations) == 0 && s.bootTimes[group] <= 10*time.Minute
+	if !isUsual || !slices.ContainsFunc(zones, works) {
+		sale.Nodes = 0
+	} else if g.QuotaRoom != nil {
+		sale.Nodes = g.QuotaRoom()
+	}
+	return sale
 }

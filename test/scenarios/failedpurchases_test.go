@@ -2,10 +2,14 @@ package scenarios
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
+
+	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/test/judge"
 )
 
 // A failureStory is played with each provider. In its events, a line with a size such as "@48xlarge" is repeated for each node group of
@@ -60,6 +64,9 @@ func playFailureStories(t *testing.T, stories []failureStory) {
 				}
 				if output, err := s.runAll(eventsOf(archive)); err != nil {
 					t.Errorf("%v\n%s", err, output)
+				}
+				for _, report := range s.brokenGuarantees() {
+					t.Error(report)
 				}
 			})
 		}
@@ -251,4 +258,39 @@ expect pod/first WaitingForQuota
 pass 10m
 expect pod/first Running`},
 	})
+}
+
+func TestJudgeObjectsToNeedlessWaits(t *testing.T) {
+	const soldOut = "refuse @48xlarge insufficient capacity\ncreate big\npass 10m\n"
+	omitPurchasesOf := func(name string) func(*plan.Plan) {
+		return func(p *plan.Plan) {
+			p.Steps = slices.DeleteFunc(p.Steps, func(step plan.Step) bool {
+				request, isPurchase := step.(plan.CreateCapacityRequest)
+				return isPurchase && strings.HasPrefix(request.Gang.Name, name)
+			})
+		}
+	}
+	for _, c := range []struct {
+		name, before, after string
+		fault               func(*plan.Plan)
+	}{
+		{"beside a job above the quota", "vcpu-quota 64\ncreate big\npass 2h\ncreate api", "pass 56m", omitPurchasesOf("api")},
+		{"after a timeout in one zone", "cut-off-zone us-east-1a\ncreate api\npass 5m", "pass 3h", omitPurchasesOf("api")},
+		{"behind a refused job", soldOut + "pass 2h\ncreate first", "pass 3h", omitPurchasesOf("first")},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			archive := txtar.Parse([]byte(failureStory{events: c.before}.scenario("karpenter")))
+			s, err := newScenario(archive)
+			if err != nil {
+				t.Fatal(err)
+			}
+			play(t, s, string(eventsOf(archive)))
+			s.planted.plan = c.fault
+			play(t, s, c.after)
+			isNeedless := func(v judge.Violation) bool { return v.Rule == "work waits although its nodes are on sale" }
+			if !slices.ContainsFunc(s.guarantees.Violations, isNeedless) {
+				t.Errorf("the judge accepts this history:\n%s", s.guarantees.Timeline)
+			}
+		})
+	}
 }

@@ -43,6 +43,7 @@ func judgeGuarantees(s *scenario, _ []string) (string, error) {
 		a := s.activityOf(name)
 		return !a.usesGPUs && !a.isSilent
 	}}
+	s.guarantees.OnSale = s.onSale
 	s.world.Judge = s.guarantees
 	return "", nil
 }
