@@ -22,6 +22,8 @@ var troubles = []struct {
 	{team.drawSlip, []int{0, 1}},
 	{team.drawRestart, []int{2, 4}},
 	{team.drawBusyDay, []int{0, 1}},
+	{team.drawAccountQuota, []int{0, 1}},
+	{team.drawBrokenZone, []int{0, 1}},
 }
 
 func (t team) drawTroubles(d dice) (all []episode) {
@@ -93,6 +95,27 @@ func (t team) drawBrokenNodes(d dice, at time.Duration) (e episode) {
 			e.at(end, "template %s repaired", g.name)
 		}
 	}
+	return e
+}
+
+// drawAccountQuota lets the account run small nodes for most of the team's GPUs, but no g5.48xlarge. A job that needs one waits meanwhile.
+func (t team) drawAccountQuota(d dice, at time.Duration) episode {
+	e := withFile("huge", rayJobOf("huge", "research", 0, rayWorkers("gpu", 1, 1, 1, 8)))
+	end := at + d.span(2*time.Hour, oneOf(d, 8*time.Hour, 30*time.Hour))
+	e.at(at, "vcpu-quota %d", min(188, 4*t.gpus+oneOf(d, 0, 48, 96)))
+	if t.research >= 8 {
+		e.at(at, "create huge")
+		e.at(end, "complete rayjob/huge")
+	}
+	e.at(end, "vcpu-quota 0")
+	return e
+}
+
+// drawBrokenZone keeps the new instances of one zone from joining. capmgr buys in the first zone unless it has a reason not to.
+func (team) drawBrokenZone(d dice, at time.Duration) (e episode) {
+	zone := oneOf(d, "us-east-1a", "us-east-1a", "us-east-1b")
+	e.at(at, "cut-off-zone %s", zone)
+	e.at(at+d.span(2*time.Hour, 60*time.Hour), "reconnect-zone %s", zone)
 	return e
 }
 
