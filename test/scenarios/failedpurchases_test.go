@@ -181,6 +181,12 @@ reconnect-zone us-east-1a
 create pinned
 pass 5m
 expect raycluster/pinned Running`},
+		{"the advice names a group that was tried", `boot-time @48xlarge 1000h
+create big
+pass 31m
+create other
+pass 1m
+expect-text pod/other the nodes of node group g5-48xlarge`},
 		{"the image is suspected after two zones", `cut-off-zone us-east-1a
 cut-off-zone us-east-1b
 cut-off-zone us-east-1c

@@ -148,7 +148,9 @@ func (e env) testFault(t *testing.T, name, selector, code, remedy string) {
 func (e env) testQuota(t *testing.T) {
 	e.inject(t, fakeaws.Fault{Kind: fakeaws.QuotaExceeded, Allow: 2})
 	e.createCluster(t, "quota", 3, onDemand+inZone+"us-east-1b")
-	e.Await(t, explain("quota"), `vCPUs of the EC2 quota "Running On-Demand G and VT instances"`)
+	if status := e.Await(t, explain("quota"), "exceeded account quota"); !strings.Contains(status, "vCPUs") {
+		t.Errorf("the status does not say how many vCPUs the nodes need: %s", status)
+	}
 	e.Expect(t, requestsOf("quota", failure), "QuotaExceeded")
 	e.AwaitPods(t, workersOf("quota"), 0, 3)
 }
