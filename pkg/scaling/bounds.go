@@ -111,11 +111,24 @@ func (b *buyer) noteRefusals(pods []*snapshot.Pod, s *placement.Search, why *set
 		why.asked, why.askedIn = make([]bool, len(b.offers)), version
 	}
 	for _, c := range b.inOrder(pods[0]) { // Among the other offers, the first one is named.
-		if c.tier == regularTier && !why.asked[c.rank] && !b.isExcluded(pods[0], c, s) && !b.isOnSale(pods[0], &c.Offer) {
-			why.asked[c.rank] = true
+		if c.tier != regularTier || why.asked[c.rank] || b.isOnSale(pods[0], &c.Offer) || b.isExcluded(pods[0], c, s) {
+			continue
+		}
+		if why.asked[c.rank] = true; !b.repeatsRefusal(pods, &c.Offer, why) {
 			b.noteRefusal(pods, c, s, why)
 		}
 	}
+}
+
+// repeatsRefusal reports whether mayServe could add nothing to a setback for an offer that the cloud refuses, so that it need not be found
+// out whether the offer suits the pods. In a shortage, that is true of nearly all offers.
+func (b *buyer) repeatsRefusal(pods []*snapshot.Pod, o *Offer, why *setback) bool {
+	namesOffer := why.Offer != nil && !why.IsNotSold() && why.Failing != nil
+	if !namesOffer || o.Unavailable != BackingOff || why.Retry.IsZero() || o.Until.Before(why.Retry) {
+		return false
+	}
+	hasOtherObstacle := o.Group.RejectionOf(pods[0].Class) != nil || b.pauseOf(o.Group) != nil
+	return !hasOtherObstacle && (why.Limit != nil || b.limitOn(pods, *o) == nil)
 }
 
 // noteRefusal records what keeps some pods from getting all of their nodes from one choice. It changes nothing in the model.

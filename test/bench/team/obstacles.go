@@ -56,13 +56,13 @@ var Obstacles = []Obstacle{
 			g.Limits = []cloud.Limit{{Name: "limits.nvidia.com/gpu of NodePool gpu", Max: int64(t.gpus), PerNode: g.Shape.GPUs}}
 		}
 	}},
-	{"shortage", plan.CapacityUnavailable, 5700, 900, func(t *Team, c *v1alpha1.Config) {
+	{"shortage", plan.CapacityUnavailable, 4900, 95, func(t *Team, c *v1alpha1.Config) {
 		t.liftLimits(c)
 		for _, g := range t.world.Groups {
 			g.OutOfCapacity = func(string, time.Time) bool { return true }
 		}
 	}},
-	{"pause after failed launches", plan.CapacityUnavailable, 4400, 1000, func(t *Team, c *v1alpha1.Config) {
+	{"pause after failed launches", plan.CapacityUnavailable, 3600, 200, func(t *Team, c *v1alpha1.Config) {
 		t.liftLimits(c)
 		for _, g := range t.world.Groups {
 			g.LaunchError = cloud.ErrRejected
