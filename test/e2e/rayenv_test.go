@@ -84,6 +84,19 @@ func sharedRayEnv(t *testing.T, namespace string) *rayTestEnv {
 	return sharedRay.env
 }
 
+// ownRayEnv starts a cluster for one test, and stops it when the test ends.
+func ownRayEnv(t *testing.T, kuberay string) *rayTestEnv {
+	t.Helper()
+	s, err := startRayEnv(t.Context(), t.TempDir(), kuberay)
+	failOn(t, err)
+	t.Cleanup(func() {
+		if err := s.stopAll(); err != nil {
+			t.Error(err)
+		}
+	})
+	return s
+}
+
 func (s *rayTestEnv) addNamespace(t *testing.T, name string) {
 	t.Helper()
 	s.logStateOnFailure(t, name)

@@ -301,15 +301,7 @@ func TestPreemptedRayService(t *testing.T) {
 	for name, version := range map[string]string{"newest KubeRay": "", "KubeRay 1.6": "1.6"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, err := startRayEnv(t.Context(), t.TempDir(), version)
-			if err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() {
-				if err := s.stopAll(); err != nil {
-					t.Error(err)
-				}
-			})
+			s := ownRayEnv(t, version)
 			s.addNamespace(t, "service")
 			s.checkPreemptedRayService(t)
 		})

@@ -31,15 +31,7 @@ import (
 // them.
 func TestRelease(t *testing.T) {
 	inParallel(t)
-	s, err := startRayEnv(t.Context(), t.TempDir(), "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.stopAll(); err != nil {
-			t.Error(err)
-		}
-	})
+	s := ownRayEnv(t, "")
 	s.createWaitingWorkloads(t)
 	written := s.createReleasedWorkloads(t)
 	s.runCapmgr(t, 255, []string{"is running", "scale deployment/capmgr --replicas=0", "--force"},

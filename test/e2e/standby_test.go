@@ -22,15 +22,7 @@ import (
 // It has a cluster of its own, because other tests count the calls that their heads get.
 func TestStandbyPollsRayHeads(t *testing.T) {
 	inParallel(t)
-	s, err := startRayEnv(t.Context(), t.TempDir(), "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.stopAll(); err != nil {
-			t.Error(err)
-		}
-	})
+	s := ownRayEnv(t, "")
 	leader := s.waitForLeader(t, "")
 	s.create(t, cpuRayCluster("default", "polled", "open", 0, 0, 1))
 	reportIdleWorkers(t, s.head(t, "default", "polled"), nil)

@@ -18,15 +18,7 @@ import (
 // TestWebhookDown checks that pods and RayJobs can be created while the webhook is down (KAI-Scheduler#883).
 func TestWebhookDown(t *testing.T) {
 	inParallel(t)
-	s, err := startRayEnv(t.Context(), t.TempDir(), "")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() {
-		if err := s.stopAll(); err != nil {
-			t.Error(err)
-		}
-	})
+	s := ownRayEnv(t, "")
 	manager := s.Process("capmgr")
 	if err := manager.Kill(); err != nil {
 		t.Fatal(err)
