@@ -3,6 +3,9 @@
 // A status has three parts: what is in the way, what happens next, and what the user can do. The first part starts in lower
 // case, because it follows the reason. Every status that changes is written to the API server, so the texts avoid numbers
 // that change all the time.
+//
+// status.go assembles a status. causes.go words what is in the way, and next.go what happens next, including the gang's position in its
+// queue. The other files are named after the subject of their sentences.
 package explain
 
 import (

@@ -87,7 +87,7 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 		all := within
 		within = func(w rules.Way) bool { return !w.StopsWork() && all(w) }
 	}
-	closed, holder := ch.Holds.closeNodes(item)
+	closed, heldFor := ch.Holds.closeNodes(item)
 	result := ch.unlessWaitIsBetter(ch.cheapestWithEmptyNodes(item, within, refusal))
 	ch.Nodes.Unreserve(closed...)
 	if result.Holds {
@@ -95,8 +95,8 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	}
 	if !result.Holds {
 		ch.Journal.Rollback(checkpoint)
-		if holder != nil && result.Limit == nil && !lacksRoom(&result) && ch.Finder.Fits(item, placement.Terminating) {
-			return heldBack(item, holder, facts.ReservedLimit)
+		if heldFor != nil && result.Limit == nil && !lacksRoom(&result) && ch.Finder.Fits(item, placement.Terminating) {
+			return heldBack(item, heldFor, facts.ReservedLimit)
 		}
 	}
 	return result

@@ -146,7 +146,7 @@ func (hs *Holds) HeldNodes(item *queue.Item) map[*placement.Node]placement.Reser
 
 // closeNodes reserves the nodes that are held against an item, so that it looks for capacity elsewhere. The caller has to unreserve them.
 // It also returns one of the gangs for which they are held.
-func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, holder *gang.Info) {
+func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, heldFor *gang.Info) {
 	held := hs.HeldNodes(item)
 	if len(held) == 0 {
 		return nil, nil
@@ -154,8 +154,8 @@ func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, holder 
 	for _, n := range slices.SortedFunc(maps.Keys(held), func(a, b *placement.Node) int { return cmp.Compare(a.Name, b.Name) }) {
 		if n.Reservation == nil {
 			hs.Nodes.Reserve(n, held[n])
-			closed, holder = append(closed, n), held[n].Gang
+			closed, heldFor = append(closed, n), held[n].Gang
 		}
 	}
-	return closed, holder
+	return closed, heldFor
 }

@@ -45,7 +45,7 @@ type State struct {
 
 	// Ending has the running gangs with a known end.
 	Ending map[snapshot.GangID]*gang.Info
-	// ByEnd has the same gangs, sorted by their end. It is nil until a decision needs it.
+	// byEnd has the same gangs, sorted by their end. It is nil until a decision needs it.
 	byEnd []*gang.Info
 	// Started has the gangs for which Info.Started is true.
 	Started  map[snapshot.GangID]*gang.Info

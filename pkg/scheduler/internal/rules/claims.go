@@ -8,7 +8,7 @@ import (
 )
 
 // Waiting pods that are not new work have privileges. A claim lets a gang go before its queue's turn, and a standing frees an item from
-// some restrictions. A claim and a standing with the same name have the same ground.
+// some restrictions. A claim and a standing with the same name have the same ground, but a claim may cover more.
 
 // Claim is the reason why a gang gets capacity before its queue's turn.
 type Claim int
