@@ -20,7 +20,7 @@ var stricterImports = []struct {
 	{"api/...", []string{"api/..."}},
 	{"pkg/util/...", []string{"pkg/util/...", "api/..."}},
 	{"pkg/model/message", nil},
-	{"pkg/model/snapshot", []string{"pkg/model/message"}},
+	{"pkg/model/snapshot", []string{"pkg/model/message", "pkg/util/backoff"}},
 	{"pkg/model/...", []string{"pkg/model/..."}},
 	{"pkg/cloud/karpenter", []string{"pkg/cloud", "pkg/cloud/catalog", "pkg/util/...", "api/v1alpha1"}},
 	{"pkg/cloud/...", []string{"pkg/cloud", "pkg/cloud/catalog", "pkg/util/...", "api/tags"}},
