@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -18,6 +21,22 @@ type Command struct {
 	Section string
 	Text    string
 	Output  string // Output is what the page shows as the command's output. It may be empty.
+	File    File   // File is zero unless the command reads a file that the page shows.
+}
+
+// File is a yaml block whose first line is a comment with the name under which the reader saves it.
+type File struct{ Name, Text string }
+
+var fileName = regexp.MustCompile(`^# (\S+\.yaml)\n`)
+
+// Files returns the files that the page shows.
+func (p *Page) Files() (files []File) {
+	for _, b := range p.Blocks {
+		if m := fileName.FindStringSubmatch(b.Text); m != nil && b.Language == "yaml" {
+			files = append(files, File{m[1], b.Text})
+		}
+	}
+	return files
 }
 
 // Commands returns the commands in the page's sh blocks. A text block that directly follows such a block is the output
@@ -30,6 +49,13 @@ func (p *Page) Commands() []Command {
 			out = append(out, p.split(b)...)
 		case b.Language == "text" && b.Follows && p.Blocks[k-1].Language == "sh":
 			out[len(out)-1].Output = b.Text
+		}
+	}
+	for _, f := range p.Files() {
+		for k, c := range out {
+			if slices.Contains(strings.Fields(c.Text), f.Name) {
+				out[k].File = f
+			}
 		}
 	}
 	return out
@@ -79,6 +105,11 @@ func fromCheckout(command string) string {
 // assumed to be read-only. Run then repeats it until it succeeds with that output or ctx ends, because the cluster
 // needs time that a human reader would give it anyway.
 func (c Command) Run(ctx context.Context, dir string, env []string) error {
+	if c.File.Name != "" {
+		if err := os.WriteFile(filepath.Join(dir, c.File.Name), []byte(c.File.Text), 0o600); err != nil {
+			return fmt.Errorf("%s:%d: save its file: %w", c.Page, c.Line, err)
+		}
+	}
 	repeat := c.Output != "" || strings.HasPrefix(c.Text, "capmgr explain ")
 	tick := time.NewTicker(200 * time.Millisecond)
 	defer tick.Stop()

@@ -88,14 +88,24 @@ See [this](#title-of-ab), `+"`[not](this)`"+` <!-- nor [this](x.md) -->.
 '''text
 no output of a command
 '''
+
+'''yaml
+# job.yaml
+kind: Job
+'''
+
+'''sh
+capmgr check job.yaml
+'''
 `, "'''", "```"))
 	if len(p.Links) != 1 || p.Links[0] != (Link{3, "#title-of-ab"}) || !p.Anchors["title-of-ab"] {
 		t.Errorf("got the links %v and the anchors %v", p.Links, p.Anchors)
 	}
 	want := []Command{
-		{"docs/reference/metrics.md", 9, "Title of `a.b`", "kubectl get \\\n  pods |\n  wc -l", ""},
-		{"docs/reference/metrics.md", 12, "Title of `a.b`", "kubectl apply -f - <<EOF\nkind: Queue\n\nEOF", ""},
-		{"docs/reference/metrics.md", 16, "Title of `a.b`", "capmgr explain raycluster/train   # why", "Running, in 5s\n"},
+		{"docs/reference/metrics.md", 9, "Title of `a.b`", "kubectl get \\\n  pods |\n  wc -l", "", File{}},
+		{"docs/reference/metrics.md", 12, "Title of `a.b`", "kubectl apply -f - <<EOF\nkind: Queue\n\nEOF", "", File{}},
+		{"docs/reference/metrics.md", 16, "Title of `a.b`", "capmgr explain raycluster/train   # why", "Running, in 5s\n", File{}},
+		{"docs/reference/metrics.md", 32, "Title of `a.b`", "capmgr check job.yaml", "", File{"job.yaml", "# job.yaml\nkind: Job\n"}},
 	}
 	if got := p.Commands(); !slices.Equal(got, want) {
 		t.Errorf("got  %+v\nwant %+v", got, want)

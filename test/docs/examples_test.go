@@ -21,6 +21,7 @@ func TestConfigurationExamples(t *testing.T) {
 			if strings.HasPrefix(text, " ") || b.Section == "JupyterHub" { // The scenarios apply parts of manifests, and JupyterHub's values.
 				continue
 			}
+			text = fileName.ReplaceAllString(text, "")
 			if _, overrides, isValues := strings.Cut(text, "configOverrides:\n  "); isValues { // The block has values for the chart.
 				text = strings.ReplaceAll(overrides, "\n  ", "\n")
 			}

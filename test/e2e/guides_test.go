@@ -126,8 +126,8 @@ func documentedCommands(t *testing.T, place docs.Place) map[string][]docs.Comman
 // samples is where pages get the samples of KubeRay. The tests have a copy.
 const samples = "https://raw.githubusercontent.com/ray-project/kuberay/v1.8.0/ray-operator/config/samples/"
 
-// follow runs the commands of a page in a directory with config.yaml and deploy. A manager runs until the page stops
-// it.
+// follow runs the commands of a page in a directory with config.yaml, deploy and train.py. A manager runs until the
+// page stops it.
 func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 	t.Helper()
 	dir := t.TempDir()
@@ -138,8 +138,10 @@ func (s *testEnv) follow(t *testing.T, commands []docs.Command) {
 	if err := os.WriteFile(filepath.Join(dir, "config.yaml"), config, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(filepath.Join(s.Root, "deploy"), filepath.Join(dir, "deploy")); err != nil {
-		t.Fatal(err)
+	for _, target := range []string{"deploy", "examples/resumable-training/train.py"} {
+		if err := os.Symlink(filepath.Join(s.Root, target), filepath.Join(dir, filepath.Base(target))); err != nil {
+			t.Fatal(err)
+		}
 	}
 	s.publishConfig(t)
 	manager, err := s.LaunchManager(t.Context(), stack.ManagerProcess)

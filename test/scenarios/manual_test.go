@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/txtar"
@@ -95,6 +96,43 @@ expect-nodes 4
 `))
 }
 
+// TestManualTraining applies the manifest of docs/use/training.md. The job must come back after more preemptions than it has retries.
+func TestManualTraining(t *testing.T) {
+	page, err := os.ReadFile("../../docs/use/training.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	block := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindStringSubmatch(string(page))
+	if block == nil {
+		t.Fatal("the page has no manifest")
+	}
+	// In a real cluster, the webhook names the scheduler.
+	manifest := strings.ReplaceAll(block[1], "containers:", "schedulerName: capmgr\n          containers:")
+	const preemption = `
+create demo
+pass 10m
+expect-on demo g5 1
+expect rayjob/train WaitingForQuota
+delete pod/demo
+pass 15m
+expect-on train g5 2`
+	runScenario(t, manualStory("quota: 2, gpus: 2", "-- train --\n"+manifest+`
+-- demo --
+pods: [{name: demo, queue: nlp, priority: inference, cpu: 2, gpus: 1}]
+-- events --
+judge-guarantees
+submit-jobs
+run-job train training 3h
+pass 1m
+expect rayjob/train WaitingForNodes
+pass 30m
+expect-on train g5 2`+strings.Repeat(preemption, 3)+`
+pass 4h
+expect-nodes 1
+expect-charged rayjob/train used 4
+`))
+}
+
 // TestManualJupyterHub starts three notebooks with the profile of docs/use/other-workloads.md#jupyterhub.
 func TestManualJupyterHub(t *testing.T) {
 	page, err := os.ReadFile("../../docs/use/other-workloads.md")
@@ -122,19 +160,19 @@ spec:
   containers: [{name: notebook, resources: {requests: %[5]s, limits: %[5]s}}]`,
 			user, profile["extra_labels"], profile["scheduler_name"], profile["tolerations"], profile["extra_resource_limits"])
 	}
-	runScenario(t, manualStory("quota: 2", notebook("ana")+notebook("ben")+notebook("eva")+`
+	runScenario(t, manualStory("quota: 2", notebook("first")+notebook("second")+notebook("third")+`
 -- events --
-create ana
-create ben
+create first
+create second
 pass 10m
-create eva
+create third
 pass 10m
 expect-on jupyter g5 2
-expect pod/jupyter-eva NonPreemptibleOverQuota
-delete pod/jupyter-ana
-delete pod/jupyter-ben
+expect pod/jupyter-third NonPreemptibleOverQuota
+delete pod/jupyter-first
+delete pod/jupyter-second
 pass 15m
-expect-on jupyter-eva g5 1
+expect-on jupyter-third g5 1
 expect-nodes 2
 `))
 }
