@@ -121,16 +121,24 @@ type stoppedPods struct {
 	Restarts int       `json:"restarts"`
 	// Cause is set after a preemption. A Job loses its own record while its controller backs off and it has no pods.
 	Cause snapshot.RecentPreemption `json:"cause,omitzero"`
+	// Pause is how much longer than other controllers a Job may take, because it pauses after its pods have terminated.
+	Pause time.Duration `json:"pause,omitempty"`
 }
+
+// replacedBy returns by when the controller has created the pods that take the place of the stopped ones.
+func (p stoppedPods) replacedBy() time.Time { return p.At.Add(replacementTimeout + p.Pause) }
 
 // add records that a gang was stopped. The gang may be nil.
 func (s stoppedControllers) add(g *snapshot.Gang, stopped stoppedPods) {
-	maps.DeleteFunc(s, func(_ types.UID, p stoppedPods) bool { return stopped.At.Sub(p.At) > replacementTimeout })
+	maps.DeleteFunc(s, func(_ types.UID, p stoppedPods) bool { return stopped.At.After(p.replacedBy()) })
 	if g == nil || len(g.Members) == 0 {
 		return
 	}
 	if owner := metav1.GetControllerOfNoCopy(g.Members[0].Object); owner != nil {
 		stopped.At = stopped.At.Truncate(time.Second)
+		if belongsToJob(g.Members[0]) {
+			stopped.Pause = g.Members[0].TerminationGracePeriod() + snapshot.PodReplacementTimeout - replacementTimeout
+		}
 		s[owner.UID] = stopped
 	}
 }
@@ -146,7 +154,7 @@ func (s stoppedControllers) inheritedBy(g *snapshot.Gang) stoppedPods {
 		return stoppedPods{}
 	}
 	stopped := s[owner.UID]
-	if after := first.Created.Sub(stopped.At); after < 0 || after > replacementTimeout {
+	if first.Created.Before(stopped.At) || first.Created.After(stopped.replacedBy()) {
 		return stoppedPods{}
 	}
 	return stopped

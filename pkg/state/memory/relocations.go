@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -18,6 +19,8 @@ type relocation struct {
 	At           time.Time        `json:"at"`
 	Destinations []snapshot.Place `json:"destinations,omitempty"`
 	Pods         []movedPods      `json:"pods"`
+	// OfJob is true if a Job replaces the pods. Its controller takes them for failures, and pauses first.
+	OfJob bool `json:"ofJob,omitempty"`
 
 	pods   []*snapshot.Pod `unsaved:"Pods has all that is needed to keep their places"`
 	goneAt time.Time       `unsaved:"a new leader waits once more for the replacements"`
@@ -35,7 +38,7 @@ func (m *Memory) RecordRelocation(g *snapshot.Gang, pods []types.UID, destinatio
 	r := &relocation{Gang: g.ID, Owner: g.ReplacedBy(), At: at, Destinations: destinations}
 	for _, p := range g.Members { // The cache's own pods may be gone already, because their owner is suspended first.
 		if slices.Contains(pods, types.UID(p.UID)) {
-			r.pods = append(r.pods, p)
+			r.pods, r.OfJob = append(r.pods, p), r.OfJob || belongsToJob(p)
 		}
 	}
 	r.Pods = packPods(r.pods)
@@ -49,13 +52,22 @@ func (m *Memory) RecordRelocation(g *snapshot.Gang, pods []types.UID, destinatio
 	}
 }
 
+func belongsToJob(p *snapshot.Pod) bool {
+	if p.Object == nil {
+		return false
+	}
+	controller := metav1.GetControllerOfNoCopy(p.Object)
+	return controller != nil && controller.Kind == "Job"
+}
+
 // ForgetRelocations drops the relocations of a gang.
 func (m *Memory) ForgetRelocations(gang snapshot.GangID) {
 	m.Relocations = slices.DeleteFunc(m.Relocations, func(r *relocation) bool { return r.Gang == gang })
 }
 
-// AddRelocations drops the relocations that are complete or have timed out, and adds the others to a snapshot.
-func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
+// AddRelocations drops the relocations that are complete or have timed out, and adds the others to a snapshot. intentOf takes the UID
+// of an owner.
+func (m *Memory) AddRelocations(snap *snapshot.Snapshot, intentOf func(uid string) Intent) {
 	m.Relocations = slices.DeleteFunc(m.Relocations, func(r *relocation) bool {
 		if r.pods == nil {
 			r.pods = unpackPods(r.Pods, r.Gang)
@@ -68,7 +80,7 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 			running += pods
 		}
 		if now.Until = r.At.Add(relocationTimeout); pending == 0 {
-			now.Until = slices.MinFunc([]time.Time{now.Until, r.awaitsPodsUntil(snap)}, time.Time.Compare)
+			now.Until = slices.MinFunc([]time.Time{now.Until, r.awaitsPodsUntil(snap, intentOf(r.Owner))}, time.Time.Compare)
 		}
 		isOver := running >= len(r.pods) || !snap.Now.Before(now.Until)
 		if !isOver {
@@ -82,14 +94,18 @@ func (m *Memory) AddRelocations(snap *snapshot.Snapshot) {
 	}
 }
 
-// awaitsPodsUntil extends replacementTimeout for pods that take long to leave, for example because they save a checkpoint.
-func (r *relocation) awaitsPodsUntil(s *snapshot.Snapshot) time.Time {
+// awaitsPodsUntil extends replacementTimeout for pods that take long to leave, for example because they save a checkpoint, and for the
+// pause of a Job that still wants its pods.
+func (r *relocation) awaitsPodsUntil(s *snapshot.Snapshot, owner Intent) time.Time {
 	if slices.ContainsFunc(s.Gangs, r.isLeaving) {
 		r.goneAt = time.Time{}
 		return r.At.Add(relocationTimeout)
 	}
 	r.goneAt = cmp.Or(r.goneAt, s.Now)
-	return r.At.Add(max(replacementTimeout, r.goneAt.Sub(r.At)+time.Minute))
+	if r.OfJob && (owner == MayReplace || owner == WillReplace) {
+		return r.goneAt.Add(snapshot.PodReplacementTimeout)
+	}
+	return r.At.Add(max(replacementTimeout, r.goneAt.Sub(r.At)+snapshot.PodCreationTimeout))
 }
 
 // isLeaving reports whether a gang has moved pods that are still terminating. Once their owner is gone, each may be a gang of its own.
