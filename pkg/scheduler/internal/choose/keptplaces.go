@@ -144,6 +144,33 @@ func (hs *Holds) HeldNodes(item *queue.Item) map[*placement.Node]placement.Reser
 	return held
 }
 
+// NodesAheadOfPods names the nodes that have arrived or become empty since a workload lost its own, and that its pods could use once its
+// controller has created them. A Job can pause for longer than an empty node stays, so its new nodes would be bought twice.
+func (hs *Holds) NodesAheadOfPods() map[string]bool {
+	names := map[string]bool{}
+	for _, p := range hs.places {
+		if len(p.Gangs) > 0 {
+			continue
+		}
+		open := p.Held.Only(func(lost snapshot.LostPod) bool { return lost.WithNode }).Pods
+		for _, n := range hs.Nodes.Notable {
+			isNewAndEmpty := n.IdleSince.After(p.Held.LostAt) && n.Interruption == ""
+			if !isNewAndEmpty || names[n.Name] {
+				continue
+			}
+			free := n.Allocatable
+			open = slices.DeleteFunc(open, func(lost snapshot.LostPod) bool {
+				fits := lost.Request.FitsIn(free)
+				if fits {
+					free, names[n.Name] = free.Sub(lost.Request), true
+				}
+				return fits
+			})
+		}
+	}
+	return names
+}
+
 // closeNodes reserves the nodes that are held against an item, so that it looks for capacity elsewhere. The caller has to unreserve them.
 // It also returns one of the gangs for which they are held.
 func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, heldFor *gang.Info) {

@@ -47,6 +47,7 @@ func (kp *keeper) keepOrTerminate(coming []*queue.Item) {
 	for n := range kp.holds.HeldNodes(nil) {
 		spare.kept[n.Name] = true
 	}
+	maps.Copy(spare.kept, kp.holds.NodesAheadOfPods())
 	terminations, next := scaling.IdleNodesToTerminate(kp.Snapshot, kp.Nodes.Notable, func(name string) bool {
 		return spare.kept[name] || room.Needed[name] || slices.Contains(kp.keptOutdated, name)
 	})
