@@ -262,9 +262,11 @@ func (nf *NodeFilter) fitsShunning(item *queue.Item) bool {
 }
 
 // fitsWithoutLeftovers reports whether an item could buy its nodes if the Spot nodes that other work has left did not count against a
-// limit. Like empty nodes of the wrong size, they are then terminated to make room.
+// limit. Like empty nodes of the wrong size, they are then terminated to make room. That includes the nodes that were vacated for a job,
+// which needed only their room in the limit.
 func (nf *NodeFilter) fitsWithoutLeftovers(item *queue.Item) bool {
-	if nf.Market == nil || !nf.hasLeftovers() || !nf.mayWait(item) {
+	isVacatedForJob := !nf.AreWaived && !item.Gang.Serves() && !item.Gang.VictimsEvictedAt.IsZero()
+	if nf.Market == nil || !nf.hasLeftovers() || (!nf.mayWait(item) && !isVacatedForJob) {
 		return false
 	}
 	defer nf.Journal.Rollback(nf.Journal.Checkpoint())
