@@ -3,6 +3,7 @@ package realray
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -48,8 +49,8 @@ func TestShortStartRunsAgain(t *testing.T) {
 		must(t, err)
 		s.awaitSuccess(t, job)
 		s.checkRunAgain(t, job, "fewer workers than its replicas")
-		if job.Annotations[v1alpha1.LastErrorAnnotation] == "" {
-			t.Error("the error of the first run was not kept")
+		if got, want := job.Annotations[v1alpha1.LastErrorAnnotation], "fewer than 2 GPUs"; !strings.Contains(got, want) {
+			t.Errorf("got %q as the error of the first run, want one with %q", got, want)
 		}
 	}, onBothRays...)
 }
