@@ -23,7 +23,7 @@ func checkPlaces(t *testing.T, pages map[string]*Page) {
 		}
 	}
 	t.Logf("commands: %v", counts)
-	for _, place := range []Place{Offline, Cluster, Installation, Kind} {
+	for _, place := range []Place{Offline, Cluster, Installation, Kind, Karpenter} {
 		if counts[place] == 0 {
 			t.Errorf("no command runs in %s", place)
 		}

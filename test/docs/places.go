@@ -1,6 +1,9 @@
 package docs
 
-import "regexp"
+import (
+	"regexp"
+	"slices"
+)
 
 // Place is the test that runs a command.
 type Place string
@@ -21,6 +24,15 @@ const (
 	Moto         Place = "make test-moto"
 	Nowhere      Place = "no test"
 )
+
+// InstallationGuide is the page that leads from nothing to the first job on Karpenter's nodes.
+const InstallationGuide = "docs/start/install.md"
+
+// NeedsKarpenter reports whether a command is in the part of the installation guide that is only for clusters with Karpenter.
+func (c Command) NeedsKarpenter() bool {
+	sections := []string{"Prepare your GPU NodePools", "Let capmgr buy GPU nodes", "Give the team a queue", "Run the first job"}
+	return c.Page == InstallationGuide && slices.Contains(sections, c.Section)
+}
 
 // rules say where commands run. The first one that matches applies.
 var rules = []struct {
@@ -52,10 +64,10 @@ var rules = []struct {
 	{"", `kubectl .* eks test-launch`, Nowhere, "needs a pod of capmgr; TestTestLaunch in test/e2e runs the command"},
 	{"", `kubectl (port-forward|wait rayjob/first|logs job/first|logs --follow)\b|curl `, Nowhere, "needs a real Ray head"},
 
-	{"docs/nodes/karpenter.md", `kubectl apply .*nodepool.yaml`, KarpenterAWS, ""},
-	{"docs/nodes/karpenter.md", `kubectl |capmgr `, Karpenter, ""},
+	{InstallationGuide, `kubectl apply .*nodepool.yaml`, KarpenterAWS, ""},
 
 	{"docs/admin/upgrade.md", ``, Upgrade, ""},
+	{"docs/reference/older-versions.md", ``, Upgrade, ""},
 
 	{"", `capmgr check `, Offline, ""},
 	{"", `helm `, Installation, ""},
@@ -74,6 +86,9 @@ func (c Command) Place() (place Place, reason string) {
 	for _, r := range rules {
 		if (r.page != "" && r.page != c.Page) || !regexp.MustCompile("^(?s:"+r.command+")").MatchString(c.Text) {
 			continue
+		}
+		if r.place == Cluster && c.NeedsKarpenter() {
+			return Karpenter, ""
 		}
 		if r.place == Cluster && c.Page == "docs/nodes/auto-scaling-groups.md" && c.Section == "Run a RayJob" {
 			return FirstJob, ""

@@ -120,10 +120,16 @@ func TestInstallation(t *testing.T) {
 
 // follow runs the commands of a page that install, upgrade and uninstall the chart.
 func (b *controlPlane) follow(t *testing.T, commands []docs.Command) {
-	if strings.HasPrefix(commands[0].Text, "helm upgrade capmgr ") { // the page is about an existing installation
+	needsInstallation := regexp.MustCompile(`^helm (upgrade|uninstall) capmgr `)
+	if needsInstallation.MatchString(commands[0].Text) {
 		b.install(t)
 	}
-	b.run(t, commands, "deploy/eks/config.yaml")
+	for k, c := range commands {
+		if k > 0 && strings.HasPrefix(c.Text, "helm install capmgr ") { // The page shows another way to install.
+			b.helm(t, "uninstall", "capmgr", "--ignore-not-found")
+		}
+		b.run(t, []docs.Command{c}, "deploy/eks/config.yaml")
+	}
 	b.helm(t, "uninstall", "capmgr", "--ignore-not-found")
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/capmgr/capmgr/test/framework/stack"
 )
 
-// TestKarpenterGuide follows docs/nodes/karpenter.md with the real Karpenter, which simulates only the cloud.
+// TestKarpenterGuide follows docs/start/install.md with the real Karpenter, which simulates only the cloud.
 func TestKarpenterGuide(t *testing.T) {
 	if os.Getenv("CAPMGR_KARPENTER") == "" {
 		t.Skip("requires Karpenter: run make test-karpenter")
@@ -52,5 +52,6 @@ func TestKarpenterGuide(t *testing.T) {
 		t.Fatalf("test-launch has failed:\n%s", out)
 	}
 	karpenterEnv{&autoscalerEnv{testEnv: s}}.waitForClaims(t, "gpu", 0)
-	s.follow(t, documentedCommands(t, docs.Karpenter)["docs/nodes/karpenter.md"])
+	s.kubectl(t, "create", "namespace", "team-a")
+	s.follow(t, documentedCommands(t, docs.Karpenter)[docs.InstallationGuide])
 }

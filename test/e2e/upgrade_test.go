@@ -131,7 +131,8 @@ func TestUpgradeOfInstallation(t *testing.T) {
 		b := startControlPlane(t)
 		b.kubectl(t, "apply", "--server-side", "-f",
 			filepath.Join(b.root, "test", "conformance", "releases", "c3e290f", "capmgr.yaml"))
-		b.run(t, section(t, "docs/admin/upgrade.md", "From Kustomize to Helm"), "test/conformance/releases/c3e290f/config-eks.yaml")
+		b.run(t, section(t, "docs/reference/older-versions.md", "From Kustomize to Helm"),
+			"test/conformance/releases/c3e290f/config-eks.yaml")
 		left := b.kubectl(t, "-n=capmgr-system", "get",
 			"roles,rolebindings,clusterroles,clusterrolebindings,deployments",
 			"--selector=app.kubernetes.io/managed-by!=Helm", "-o=name")

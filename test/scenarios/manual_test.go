@@ -96,6 +96,30 @@ expect-nodes 4
 `))
 }
 
+// TestManualPause plays docs/admin/teams.md#pause-a-team.
+func TestManualPause(t *testing.T) {
+	runScenario(t, manualStory("quota: 4, gpus: 4", `
+-- train --
+rayJobs: [{name: train, backoffLimit: 1, queue: nlp, workers: [{name: gpu, replicas: 2, min: 2, max: 2, cpu: 2, gpus: 1}]}]
+-- notebook --
+pods: [{name: notebook, queue: nlp, cpu: 2, gpus: 1}]
+-- events --
+submit-jobs
+create train
+pass 1h
+limit nlp gpus 0
+create notebook
+node-gone g5-01
+pass 1h
+expect-on train g5 2
+expect pod/notebook ExceedsLimit
+expect-headline notebook exceeds the limit
+limit nlp gpus 4
+pass 10m
+expect-on notebook g5 1
+`))
+}
+
 // TestManualTraining applies the manifest of docs/use/training.md. The job must come back after more preemptions than it has retries.
 func TestManualTraining(t *testing.T) {
 	page, err := os.ReadFile("../../docs/use/training.md")

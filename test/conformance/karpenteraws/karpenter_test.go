@@ -3,6 +3,7 @@ package karpenteraws
 import (
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -26,10 +27,8 @@ const (
 // case finds an empty node.
 func TestProvider(t *testing.T) {
 	e := newEnv(t)
-	t.Run("other installations", func(t *testing.T) {
-		e.Run(t, "kubectl create namespace team-a")
-		e.install(t, "docs/start/install.md")
-	})
+	e.Run(t, "kubectl create namespace team-a")
+	t.Run("other installations", func(t *testing.T) { e.install(t, docs.InstallationGuide) })
 	e.install(t, "README.md")
 	e.awaitPrices(t)
 	e.followGuide(t)
@@ -53,15 +52,12 @@ func TestProvider(t *testing.T) {
 	t.Run("quota", e.testQuota)
 }
 
-// followGuide runs the commands of the guide, except for those that need the Internet or a real Ray head.
+// followGuide runs the guide's commands for Karpenter, except for those that need the Internet or a real Ray head.
 func (e env) followGuide(t *testing.T) {
 	pages, err := docs.ReadPages(e.Root)
 	check(t, err)
 	for _, p := range pages {
-		if p.Path != "docs/nodes/karpenter.md" {
-			continue
-		}
-		for _, c := range p.Commands() {
+		for _, c := range slices.DeleteFunc(p.Commands(), func(c docs.Command) bool { return !c.NeedsKarpenter() }) {
 			t.Log(c.Text)
 			e.follow(t, c)
 		}
@@ -78,7 +74,9 @@ func (e env) follow(t *testing.T, c docs.Command) {
 		e.expectNoError(t, c.Text, "prices")
 	case strings.HasSuffix(c.Text, "nodepool.yaml"):
 		e.Run(t, c.Text+"; kubectl wait nodepool/gpu --for condition=Ready --timeout 4m")
-	case strings.HasSuffix(c.Text, "rayjob.yaml"): // The guide shows the job while its node boots.
+	case strings.HasPrefix(c.Text, "helm upgrade "): // The README's installation has only the namespace of the later cases.
+		e.Run(t, c.Text+" --set 'configOverrides.ray.namespaces={default,team-a}'")
+	case strings.Contains(c.Text, "rayjob.yaml"): // The guide shows the job while its node boots.
 		_, err := e.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.StalledBoot})
 		check(t, err)
 		e.Run(t, c.Text)
