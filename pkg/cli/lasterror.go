@@ -10,7 +10,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 )
 
-// addLastErrors adds to the status of a RayJob why its last attempt has failed. The manager's statuses leave that out, so that only those
+// addLastErrors adds to the status of a RayJob why it had to run again. The manager's statuses leave that out, so that only those
 // see it who may read the job.
 func addLastErrors(ctx context.Context, c client.Client, statuses []plan.Status) {
 	for k := range statuses {
@@ -20,7 +20,7 @@ func addLastErrors(ctx context.Context, c client.Client, statuses []plan.Status)
 		}
 		j, err := get(ctx, c, s.Gang.Namespace, s.Gang.Name, &rayv1.RayJob{})
 		if text := j.Annotations[v1alpha1.LastErrorAnnotation]; err == nil && text != "" {
-			s.Message = s.Message.Then("Its last attempt failed with: %s", text)
+			s.Message = s.Message.Then("Before KubeRay ran it again, it failed with: %s", text)
 		}
 	}
 }
