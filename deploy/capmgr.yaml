@@ -798,8 +798,8 @@ spec:
               reclaimMinRuntime:
                 description: |-
                   ReclaimMinRuntime is how long a workload must have run before another queue may reclaim its resources, such as
-                  10m. It does not protect elastic pods. If several ancestors set it, the value at the level of the tree where the
-                  two queues compete takes precedence. Default: inherited, or 0s.
+                  10m. It does not protect elastic pods. Against the teams of another department, the value of the queue's own
+                  department takes precedence. Default: inherited, or 0s.
                 maxLength: 64
                 pattern: ^(0|([0-9]+(\.[0-9]+)?(ns|us|µs|ms|s|m|h))+)$
                 type: string

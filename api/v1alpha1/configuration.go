@@ -211,8 +211,8 @@ type ClusterLimits struct {
 	MaxNewNodesPerHour *int32 `json:"maxNewNodesPerHour,omitempty"`
 	// MaxSparePercent is the maximum percentage of the hourly cost that may be spent on spare GPUs at any time. Unless
 	// the cluster has a CapacityBuffer, capmgr keeps a few GPUs free while new workloads keep arriving. Set it to 0 to
-	// keep no spare GPUs. Default: 20 percent, but a cluster with 20 GPUs buys no spare GPU, one with 30 at most one, one with 40 at most
-	// two, and so on. Some idle nodes also stay for up to 5 more minutes.
+	// keep no spare GPUs. If you leave it unset, capmgr also buys at most one spare GPU for every 10 GPUs beyond the first 20, and lets
+	// some idle nodes stay for up to 5 more minutes. Default: 20.
 	MaxSparePercent *int32 `json:"maxSparePercent,omitempty"`
 }
 

@@ -124,8 +124,8 @@ type KarpenterNodeGroup struct {
 	// NodePool is the name of the NodePool from which the nodes get their node class, labels, taints and requirements.
 	NodePool string `json:"nodePool"`
 
-	// CapacityType is on-demand, spot or reserved. If you omit both this field and instanceType, capmgr also uses the capacity
-	// reservations of the node class, and spot instances if a requirement of the NodePool allows them. Default: on-demand.
+	// CapacityType is on-demand, spot or reserved. A group that has neither this field nor instanceType gets all three: reserved
+	// instances if the node class selects reservations, and spot instances if a requirement of the NodePool allows them. Default: on-demand.
 	CapacityType string `json:"capacityType,omitempty"`
 }
 

@@ -49,9 +49,9 @@ type QueueConfiguration struct {
 	// inherited.
 	ReclaimTimeout *metav1.Duration `json:"reclaimTimeout,omitempty"`
 
-	// ReserveAfter is how long the first gang in the queue waits before capmgr starts to reserve free capacity for it.
-	// If the gang then runs above its quota, only reclaimMinRuntime protects it from being reclaimed. You must also set
-	// ReserveFor. Default: no reservation.
+	// ReserveAfter is how long smaller work may overtake the first gang in the queue. After that, capmgr keeps free nodes and room within
+	// the queue's limits for the gang. Other queues can still reclaim the GPUs that it borrows, unless reclaimMinRuntime protects it. You
+	// must also set ReserveFor. Default: 1h for room within limits, while nodes are kept only if runtimes are declared.
 	ReserveAfter *metav1.Duration `json:"reserveAfter,omitempty"`
 
 	// ReserveFor is the longest time for which the capacity stays reserved.

@@ -122,7 +122,7 @@ type WorkloadRole struct {
 	// of the next role, because a gang keeps its size until a rolling update replaces it.
 	SizeAnnotation string `json:"sizeAnnotation,omitempty"`
 
-	// Excluded is the condition under which a leader is not part of the first segment of the next role.
+	// Excluded is a condition such as path=value. If it holds, the leader belongs to no topology segment, instead of the first one.
 	Excluded string `json:"excluded,omitempty"`
 }
 

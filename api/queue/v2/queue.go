@@ -76,8 +76,8 @@ type QueueSpec struct {
 	PreemptMinRuntime *metav1.Duration `json:"preemptMinRuntime,omitempty"`
 
 	// ReclaimMinRuntime is how long a workload must have run before another queue may reclaim its resources, such as
-	// 10m. It does not protect elastic pods. If several ancestors set it, the value at the level of the tree where the
-	// two queues compete takes precedence. Default: inherited, or 0s.
+	// 10m. It does not protect elastic pods. Against the teams of another department, the value of the queue's own
+	// department takes precedence. Default: inherited, or 0s.
 	//
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
