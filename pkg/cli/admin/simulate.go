@@ -403,7 +403,7 @@ func printComparison(out io.Writer, c *replay.Comparison) {
 func printAnnouncements(out io.Writer, a replay.Announcements) {
 	if a.Jobs > 0 {
 		fmt.Fprintf(out, "\ncapmgr announced a start time to %s. %.0f %% of them waited as long as "+
-			"announced, give or take 20 %%,\nand %.0f %% between half and twice as long.",
+			"announced, give or take 20 %%,\nand %.0f %% waited between half and twice the announced time.",
 			overview.Count(a.Jobs, "waiting job"), a.Within20*100, a.WithinTwice*100)
 	}
 	if a.Unknown > 0 {

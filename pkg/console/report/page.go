@@ -182,7 +182,7 @@ func Surcharge(c *replay.Comparison) string {
 	if c.Surcharge < 1 {
 		return ""
 	}
-	return "If no job waits, dearer nodes add " + dollars(c.Surcharge) + ", because not all pods fit on the cheapest node group."
+	return "If no job is to wait, the cost is " + dollars(c.Surcharge) + " higher, because not all pods fit on the cheapest nodes."
 }
 
 // Duration prints a wait, such as 4m10s or 2h5m.
