@@ -27,7 +27,7 @@ const (
 // case finds an empty node.
 func TestProvider(t *testing.T) {
 	e := newEnv(t)
-	e.Run(t, "kubectl create namespace team-a")
+	e.Run(t, "kubectl create namespace vision")
 	t.Run("other installations", func(t *testing.T) { e.install(t, docs.InstallationGuide) })
 	e.install(t, "README.md")
 	e.awaitPrices(t)
@@ -75,7 +75,7 @@ func (e env) follow(t *testing.T, c docs.Command) {
 	case strings.HasSuffix(c.Text, "nodepool.yaml"):
 		e.Run(t, c.Text+"; kubectl wait nodepool/gpu --for condition=Ready --timeout 4m")
 	case strings.HasPrefix(c.Text, "helm upgrade "): // The README's installation has only the namespace of the later cases.
-		e.Run(t, c.Text+" --set 'configOverrides.ray.namespaces={default,team-a}'")
+		e.Run(t, c.Text+" --set 'configOverrides.ray.namespaces={default,vision}'")
 	case strings.Contains(c.Text, "rayjob.yaml"): // The guide shows the job while its node boots.
 		_, err := e.AWS.Inject(t.Context(), fakeaws.Fault{Kind: fakeaws.StalledBoot})
 		check(t, err)
