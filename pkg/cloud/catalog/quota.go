@@ -1,7 +1,7 @@
 package catalog
 
 import (
-	"slices"
+	"regexp"
 	"strings"
 )
 
@@ -44,9 +44,8 @@ func QuotaName(quota string, isSpot bool) string {
 	return "Running On-Demand " + quota + " instances"
 }
 
+var otherQuotas = regexp.MustCompile(`\b(VolumeLimit|MaxFleetCount|FleetQuota|Limit)Exceeded\b`)
+
 // NamesOtherQuota reports whether an error of EC2 or Karpenter is about a quota that does not count vCPUs, and that a smaller instance would
 // therefore exceed as well.
-func NamesOtherQuota(message string) bool {
-	codes := []string{"VolumeLimitExceeded", "MaxFleetCountExceeded", "FleetQuotaExceeded"}
-	return slices.ContainsFunc(codes, func(code string) bool { return strings.Contains(message, code) })
-}
+func NamesOtherQuota(message string) bool { return otherQuotas.MatchString(message) }

@@ -35,6 +35,7 @@ func TestNamesOtherQuota(t *testing.T) {
 		"VcpuLimitExceeded: You have requested more vCPU capacity":       false,
 		"MaxSpotInstanceCountExceeded: Max spot instance count exceeded": false,
 		"MaxFleetCountExceeded: too many fleets":                         true,
+		"LimitExceeded: a limit of Auto Scaling has been reached":        true,
 		"VolumeLimitExceeded: too much storage":                          true,
 	} {
 		if got := NamesOtherQuota(message); got != want {
