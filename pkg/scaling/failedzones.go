@@ -80,8 +80,11 @@ func (p *Purchase) largestPods() []*snapshot.Pod {
 
 // standsInFor reports whether an offer has the same instances as another, or others that do not cost much more.
 func (o Offer) standsInFor(other Offer, price func(Offer) snapshot.Dollars) bool {
-	isSame := o.Group.InstanceType == other.Group.InstanceType && o.Group.CapacityType == other.Group.CapacityType
-	return isSame || !isMuchMore(price(o), price(other))
+	return o.hasInstancesOf(other) || !isMuchMore(price(o), price(other))
+}
+
+func (o Offer) hasInstancesOf(other Offer) bool {
+	return o.Group.InstanceType == other.Group.InstanceType && o.Group.CapacityType == other.Group.CapacityType
 }
 
 // workingZonesFirst moves each offer of a failed zone to the end, if an offer in another zone stands in for it.

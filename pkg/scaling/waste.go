@@ -126,8 +126,8 @@ func nextCanary(o *snapshot.Outage) time.Time {
 }
 
 // BuyCanary returns the step that buys one node for a pod that waits for the end of an outage, if that is due. Each suitable node group
-// gets one turn at once. After that, the cheap groups with the same image take turns, and the others are tried once a day. Each
-// test goes to the zone whose last failure is the oldest.
+// gets one turn at once. After that, the cheap groups with the same image take turns, and each other instance type is tried once a
+// day. Each test goes to the zone whose last failure is the oldest.
 func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 	offers := slices.DeleteFunc(slices.Clone(p.offers), func(o Offer) bool {
 		isAwaited := func(other Offer) bool { return other.Group.Outage == o.Group.Outage && p.suits(pod, &other) }
@@ -150,7 +150,9 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 		if o.Unavailable != Available || (!isCheap && !p.suits(pod, &o)) {
 			continue
 		}
-		hasTurn := isCheap || now.Sub(failedAt(o)) >= snapshot.LongestWastePause
+		hasTurn := isCheap || !slices.ContainsFunc(offers, func(other Offer) bool {
+			return other.hasInstancesOf(o) && now.Sub(failedAt(other)) < snapshot.LongestWastePause
+		})
 		isDue := failedAt(o).IsZero() || (hasTurn && !now.Before(nextCanary(o.Group.Outage)))
 		if isDue && w.take(p.queues, o, 1) == 1 {
 			w.purchase(refOfGroup(o.Group), "", o, 1)

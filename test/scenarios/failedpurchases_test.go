@@ -197,12 +197,13 @@ expect-overview Nodes have failed in us-east-1a, us-east-1b
 expect-overview scale-down-disabled=true
 expect-text raycluster/train the nodes of node group g5-xlarge
 pass 60h
-expect-total-cost 80
+expect-total-cost 50
 reconnect-zone us-east-1a
 reconnect-zone us-east-1b
 reconnect-zone us-east-1c
 pass 80m
 expect raycluster/train Running
+pass 2h
 expect-headline Healthy`},
 	})
 }
