@@ -77,6 +77,21 @@ func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 	return b
 }
 
+// WastedOffer returns an offer that pauses for the gang's largest pods because its instances have not served them, and those pods. The
+// offer is nil if there is none.
+func (p *Purchase) WastedOffer() (*Offer, []*snapshot.Pod) {
+	for k := range p.offers {
+		o := &p.offers[k]
+		if b := p.pauseOf(o.Group); b == nil || b.AwaitsCanary {
+			continue
+		}
+		if pods := p.largestPods(); len(pods) > 0 && p.suits(pods[0], o) {
+			return o, pods
+		}
+	}
+	return nil, nil
+}
+
 // pausePartialOffers applies the pauses after partial launches, which still allow a purchase as small as what the cloud has delivered.
 // Each pause begins with a round in which the gang may try every zone once, and combine what several groups have. No such round
 // helps against a quota. The offers that remain then decide whether the purchase can avoid the failed zones.
@@ -134,7 +149,7 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 		isOnSale := o.Unavailable == Available || o.Unavailable == BackingOff // A short shortage does not make the other groups cheap.
 		return o.Group.Outage == nil || !isOnSale || !slices.ContainsFunc(p.offers, isAwaited)
 	})
-	if len(offers) == 0 || slices.ContainsFunc(p.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary }) {
+	if len(offers) == 0 || p.awaitsCanary() {
 		return nil
 	}
 	slices.SortStableFunc(offers, func(a, b Offer) int { return cmp.Compare(a.Group.Price, b.Group.Price) })
@@ -160,6 +175,19 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 		}
 	}
 	return w.steps
+}
+
+// BuyCanaryOf returns the step that buys one node of an offer, to find out whether the cloud still refuses it.
+func (p *Purchase) BuyCanaryOf(o Offer) []plan.Step {
+	w := &Warm{Market: p.Market, podSet: snapshot.CanaryPodSet}
+	if !p.awaitsCanary() && !o.Group.NeedsPods {
+		w.purchase(refOfGroup(o.Group), "", o, w.take(p.queues, o, 1))
+	}
+	return w.steps
+}
+
+func (m *Market) awaitsCanary() bool {
+	return slices.ContainsFunc(m.Snapshot.CapacityRequests, func(r *snapshot.CapacityRequest) bool { return r.IsCanary })
 }
 
 // suits reports whether a pod fits on an empty node of an offer.

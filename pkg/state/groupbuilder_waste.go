@@ -32,9 +32,7 @@ func (b *groupBuilder) addWaste(changed []*snapshot.Node) {
 func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
 	for _, g := range b.snapshot.NodeGroups {
 		l, isKnown := b.memory.Launches[g.Name]
-		if slices.ContainsFunc(l.Refusals, b.isRefuted) {
-			l.Refusals = slices.DeleteFunc(slices.Clone(l.Refusals), b.isRefuted)
-		}
+		l.Refusals = b.currentRefusals(l.Refusals)
 		if g.Refusals = l.Refusals; g.ObservationError != "" {
 			continue
 		}
@@ -59,23 +57,6 @@ func (b *groupBuilder) observeLaunches(changed []*snapshot.Node) {
 		}
 		b.memory.Launches[g.Name] = l
 	}
-}
-
-// isRefuted reports whether a later purchase has got as many working nodes of the same kind as a refused gang needs.
-func (b *groupBuilder) isRefuted(refusal snapshot.Refusal) bool {
-	refused := b.groups.observed[refusal.Group]
-	return slices.ContainsFunc(b.requests, func(r *v1alpha1.CapacityRequest) bool {
-		if !r.CreationTimestamp.After(refusal.Last) || !isTrue(r, v1alpha1.ConditionReady) {
-			return false
-		}
-		nodes := 0
-		for _, n := range r.Spec.Nodes {
-			if g := b.groups.observed[n.NodeGroup]; g.InstanceType == refused.InstanceType && g.CapacityType == refused.CapacityType {
-				nodes += int(n.Count)
-			}
-		}
-		return nodes >= max(1, refusal.Nodes)
-	})
 }
 
 // failedSeries is a series of failures, with the number of nodes that its last request has asked of the node group.

@@ -29,6 +29,8 @@ queues:
 pods: [{name: big, queue: c, cpu: 64, gpus: 8}]
 -- first-in-d --
 pods: [{name: first, queue: d, cpu: 2, gpus: 1}]
+-- second-in-d --
+pods: [{name: second, queue: d, cpu: 2, gpus: 1}]
 -- unlike --
 pods: [{name: unlike, queue: a, cpu: 60, gpus: 8, annotations: {capmgr.io/expected-runtime: 10m}}]
 -- third --
@@ -52,12 +54,12 @@ rayClusters:
 pods: [{name: other, queue: b, cpu: 2, gpus: 1}]
 `
 
-func playFailureStories(t *testing.T, stories []failureStory) {
+func playFailureStories(t *testing.T, stories []failureStory, settings ...string) {
 	t.Helper()
 	for _, story := range stories {
 		for _, provider := range []string{"karpenter", "aws"} {
 			t.Run(story.name+"/"+provider, func(t *testing.T) {
-				archive := txtar.Parse([]byte(story.scenario(provider)))
+				archive := txtar.Parse([]byte(story.scenario(provider, settings...)))
 				s, err := newScenario(archive)
 				if err != nil {
 					t.Fatal(err)
@@ -73,8 +75,8 @@ func playFailureStories(t *testing.T, stories []failureStory) {
 	}
 }
 
-// scenario offers four sizes in three zones.
-func (story failureStory) scenario(provider string) string {
+// scenario offers four sizes in three zones. The settings are further lines of the configuration.
+func (story failureStory) scenario(provider string, settings ...string) string {
 	var config, groups, events strings.Builder
 	bySize := map[string][]string{}
 	add := func(name, size, source, zones string) {
@@ -92,6 +94,7 @@ func (story failureStory) scenario(provider string) string {
 			add(name, size, "aws: {autoScalingGroup: "+name+"}", "zone: us-east-1"+zone)
 		}
 	}
+	fmt.Fprintln(&config, strings.Join(settings, "\n"))
 	for line := range strings.Lines(story.events + "\n") {
 		before, rest, hasSize := strings.Cut(line, "@")
 		size, after, _ := strings.Cut(strings.TrimSpace(rest), " ")
@@ -235,14 +238,55 @@ pass 5m
 expect pod/third Running
 `
 
-func TestRefusedLargeJob(t *testing.T) {
-	const soldOut = "refuse @48xlarge insufficient capacity\n"
-	playFailureStories(t, []failureStory{
-		{"sold out", soldOut + "create big" + firstRefusal + secondRefusal + `expect-text pod/big insufficient capacity for g5.48xlarge
+// refusedCanary lets small jobs start after the first and the second pause, although the first job still runs.
+const refusedCanary = `pass 90m
+create second
+pass 6m
+expect pod/second Running
+pass 3h
+create third
+pass 6m
+expect pod/third Running
+`
+
+const soldOut = "refuse @48xlarge insufficient capacity\n"
+
+func largeJobStories(afterPause string) []failureStory {
+	return []failureStory{
+		{"sold out", soldOut + "create big" + firstRefusal + afterPause + `expect-text pod/big insufficient capacity for g5.48xlarge
 expect-overview insufficient capacity for g5.48xlarge`},
-		{"above the quota", "vcpu-quota 64\ncreate big" + firstRefusal + secondRefusal + `expect-text pod/big no room for its 192 vCPUs
+		{"above the quota", "vcpu-quota 64\ncreate big" + firstRefusal + afterPause + `expect-text pod/big no room for its 192 vCPUs
 expect-overview no room for its 192 vCPUs`},
-		{"two different large jobs", soldOut + "create big\ncreate unlike" + firstRefusal + secondRefusal},
+		{"two different large jobs", soldOut + "create big\ncreate unlike" + firstRefusal + afterPause},
+	}
+}
+
+func TestRefusedLargeJobWithoutRoomForACanary(t *testing.T) {
+	playFailureStories(t, largeJobStories(secondRefusal), "queues: {a: {scaling: {maxGPUs: 8}}}")
+}
+
+func TestRefusedLargeJob(t *testing.T) {
+	playFailureStories(t, largeJobStories(refusedCanary))
+	playFailureStories(t, []failureStory{
+		{"room is held once a canary is launched", soldOut + "create big" + firstRefusal + `accept @48xlarge
+pass 90m
+create second
+pass 3h restart
+expect pod/second WaitingForQuota
+expect-total-cost 8
+finish pod/first
+pass 6m
+expect pod/big Running`},
+		{"its nodes never join", `boot-time @48xlarge 1000h
+create big
+pass 10m
+create first
+pass 3h
+expect pod/first Running
+expect-text pod/big did not work
+create second
+pass 21m
+expect pod/second Running`},
 		{"the pause survives a crash", soldOut + "create big" + firstRefusal + "pass 20m crash\ncreate second\npass 5m\nexpect pod/second Running"},
 		{"a short shortage costs no turn", soldOut + `create big
 pass 10m
@@ -263,12 +307,15 @@ create first-in-d
 pass 15m
 expect pod/first WaitingForQuota
 pass 10m
-expect pod/first Running`},
+expect pod/first Running
+pass 90m
+create second-in-d
+pass 6m
+expect pod/second Running`},
 	})
 }
 
 func TestJudgeObjectsToNeedlessWaits(t *testing.T) {
-	const soldOut = "refuse @48xlarge insufficient capacity\ncreate big\npass 10m\n"
 	omitPurchasesOf := func(name string) func(*plan.Plan) {
 		return func(p *plan.Plan) {
 			p.Steps = slices.DeleteFunc(p.Steps, func(step plan.Step) bool {
@@ -283,7 +330,7 @@ func TestJudgeObjectsToNeedlessWaits(t *testing.T) {
 	}{
 		{"beside a job above the quota", "vcpu-quota 64\ncreate big\npass 2h\ncreate api", "pass 56m", omitPurchasesOf("api")},
 		{"after a timeout in one zone", "cut-off-zone us-east-1a\ncreate api\npass 5m", "pass 3h", omitPurchasesOf("api")},
-		{"behind a refused job", soldOut + "pass 2h\ncreate first", "pass 3h", omitPurchasesOf("first")},
+		{"behind a refused job", soldOut + "create big\npass 130m\ncreate first", "pass 3h", omitPurchasesOf("first")},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			archive := txtar.Parse([]byte(failureStory{events: c.before}.scenario("karpenter")))

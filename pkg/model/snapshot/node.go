@@ -371,7 +371,7 @@ type CapacityRequest struct {
 	Warm bool
 	// EarlierRefusals counts the known requests of the same gang for which the cloud had no instances at all.
 	EarlierRefusals int32
-	// IsCanary is true if the node only shows whether an Outage is over. Such a request is also Warm.
+	// IsCanary is true if the node only shows whether an Outage or a Refusal is over. Such a request is also Warm.
 	IsCanary bool
 	// Replaces names the node whose place the nodes take, if there is one. Such a request is also Warm, and Gang identifies that node.
 	Replaces string

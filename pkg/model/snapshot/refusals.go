@@ -7,8 +7,8 @@ import (
 )
 
 // Refusal says that a gang had room within all limits, but got no nodes. Holding that room is costly, because the other work of the queue
-// has to wait until the room is free. So the gang keeps it only for a while, and room is held for it again after a growing pause. Equal
-// gangs share one Refusal.
+// has to wait until the room is free. So the gang keeps it only for a while, and room is held for it again after a growing pause. That
+// turn begins with a canary, and ends at once if the cloud refuses it too. Equal gangs share one Refusal.
 type Refusal struct {
 	Gang       GangID `json:"gang"`
 	PodSetHash string `json:"podSetHash"`
@@ -24,6 +24,8 @@ type Refusal struct {
 	Nodes int `json:"nodes"`
 	// VCPUs is how much of the group's VCPUQuota the gang needs. It is 0 unless that quota is the cause.
 	VCPUs int `json:"vcpus,omitempty"`
+	// HasCanary is true once the cloud has launched a canary after the pause.
+	HasCanary bool `json:"hasCanary,omitempty"`
 }
 
 // refusedTurn is how long a refused gang keeps its room. Most shortages are over by then.

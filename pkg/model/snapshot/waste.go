@@ -1,6 +1,10 @@
 package snapshot
 
-import "time"
+import (
+	"time"
+
+	"github.com/capmgr/capmgr/pkg/util/backoff"
+)
 
 // FailedPodSet is a series of purchases in one node group whose instances could not serve the pods that they were bought for.
 type FailedPodSet struct {
@@ -28,17 +32,13 @@ const LongestWastePause = 24 * time.Hour
 
 // Pause returns how long the node group is not tried for the pods after Last. The first retry comes as soon as after a plain shortage.
 func (f FailedPodSet) Pause() time.Duration {
-	pause := 3 * time.Minute
-	for k := 1; k < f.Count; k++ {
-		pause = min(2*pause, LongestWastePause)
-	}
-	return pause
+	return backoff.Doubling{First: 3 * time.Minute, Max: LongestWastePause}.After(max(1, f.Count))
 }
 
 // WarmPodSet takes the place of a gang's pod set hash in purchases for warm minimums.
 const WarmPodSet = "warm"
 
-// CanaryPodSet takes the place of a gang's pod set hash in the purchase of a node that only shows whether an Outage is over.
+// CanaryPodSet takes the place of a gang's pod set hash in the purchase of a node that only shows whether an Outage or a Refusal is over.
 const CanaryPodSet = "canary"
 
 // Outage is a time in which several purchases have failed, and no new node has become usable. The node groups that are likely to have the

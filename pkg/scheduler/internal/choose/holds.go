@@ -38,6 +38,9 @@ type Holds struct {
 	accounts *rules.Accounts
 	finder   *Finder
 
+	// Canary is nil unless room is held for a refused gang whose nodes have not been asked for since.
+	Canary *Canary
+
 	all []hold
 	// places has the losses for which there is a hold.
 	places []*cluster.KeptPlace

@@ -32,9 +32,7 @@ func (hs *Holds) HoldTurn(r *facts.Result) {
 	if r.Item == nil || r.Item.Unit != nil || r.MaxGPUs > 0 {
 		return
 	}
-	if lacksOnlyNodes(r) {
-		hs.noteRefusal(r)
-	}
+	hs.noteRefusal(r)
 	q := hs.Queues.Of(r.Item.Gang.Queue)
 	if hs.trials[q] == maxHoldTrials || (!lacksOnlyNodes(r) && hs.limitingQueue(r) == nil) {
 		return
@@ -128,7 +126,7 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 	if !hasRoom {
 		ending = hs.worthAwaiting(first.Gang, top)
 	}
-	if !hs.tryAfter(first, ending).Holds {
+	if !hs.tryAfter(first, ending).Holds || (!hasRoom && hs.isRefusedAgain(first)) {
 		return hold{}, false
 	}
 	earlier := slices.DeleteFunc(slices.Clone(ending), func(g *gang.Info) bool { return !hs.StartOf(g).Before(hs.holdsFrom(first.Gang)) })

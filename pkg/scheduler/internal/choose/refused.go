@@ -1,10 +1,12 @@
 package choose
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -24,11 +26,29 @@ func (hs *Holds) refusalOf(g *gang.Info) *snapshot.Refusal {
 	return hs.Snapshot.RefusalOf(g.Gang)
 }
 
-// noteRefusal begins a turn in vain for a result that lacks only nodes. An attempt during the pause does not count, because nobody has had
-// to wait for it. Neither does one for the lost pods of a running gang, whose room is kept on other grounds.
+// failedOffer returns an offer that has not provided working nodes for a result, and the pods that need them. The offer is nil if there is
+// none. After its own purchase has failed, a gang may lack more than nodes: the failed instances still count against its limits, and other
+// work may have taken its room.
+func (hs *Holds) failedOffer(r *facts.Result) (*scaling.Offer, []*snapshot.Pod) {
+	switch g := r.Item.Gang; {
+	case lacksOnlyNodes(r):
+		isOther := func(p *snapshot.Pod) bool { return p.Class != r.Unavailable.Pod.Class }
+		return r.Unavailable.Failing, slices.DeleteFunc(slices.Clone(r.Item.Pods), isOther)
+	case g.PurchaseAttempts > 0 && hs.Market != nil:
+		return hs.TrialPurchase(g).WastedOffer()
+	}
+	return nil, nil
+}
+
+// noteRefusal begins a turn in vain if a result has a failed offer. An attempt during the pause does not count, because nobody has had to
+// wait for it. Neither does one for the lost pods of a running gang, whose room is kept on other grounds.
 func (hs *Holds) noteRefusal(r *facts.Result) {
-	g, o := r.Item.Gang, r.Unavailable.Failing
+	g := r.Item.Gang
 	if len(g.Running) > 0 {
+		return
+	}
+	o, pods := hs.failedOffer(r)
+	if o == nil {
 		return
 	}
 	refusal := snapshot.Refusal{Gang: g.ID, PodSetHash: g.PodSetHash, Count: 1, First: hs.Now, Last: hs.Now, Group: o.Group.Name}
@@ -38,9 +58,37 @@ func (hs *Holds) noteRefusal(r *facts.Result) {
 		}
 		refusal.Count, refusal.First = last.Count+1, last.First
 	}
-	alike := slices.DeleteFunc(slices.Clone(r.Item.Pods), func(p *snapshot.Pod) bool { return p.Class != r.Unavailable.Pod.Class })
-	refusal.Cause, refusal.Nodes, refusal.VCPUs = o.Backoff.Cause, o.NodesFor(alike), o.RefusedVCPUs(alike)
+	refusal.Cause, refusal.Nodes, refusal.VCPUs = o.Backoff.Cause, o.NodesFor(pods), o.RefusedVCPUs(pods)
 	hs.Plan.Refusals = append(hs.Plan.Refusals, refusal)
+}
+
+// Canary is a node that is worth buying before a queue is emptied for a gang.
+type Canary struct {
+	Gang  *gang.Info
+	Offer scaling.Offer
+}
+
+// isRefusedAgain reports whether a refused gang would still get no nodes if it had room, which ends its turn. Emptying a queue can take a
+// day, while a refused launch costs nothing. So if the scaling limits allow the nodes, it asks for a canary.
+func (hs *Holds) isRefusedAgain(item *queue.Item) bool {
+	refusal := hs.refusalOf(item.Gang)
+	if refusal == nil || hs.Market == nil {
+		return false
+	}
+	defer hs.Journal.Rollback(hs.Journal.Checkpoint())
+	own, _ := hs.Divide(item)
+	trial := hs.TrialPurchase(item.Gang)
+	why, _ := trial.Add(own.Pods) // The gang's own turn reports any error.
+	// A node group that only a limit forbids may well provide the nodes once there is room.
+	if r := (&facts.Result{Item: item, Unavailable: why}); lacksOnlyNodes(r) && why.Limit == nil {
+		hs.noteRefusal(r)
+		return true
+	}
+	if orders, _ := trial.Orders(); why == nil && len(orders) > 0 && !refusal.HasCanary && hs.Canary == nil {
+		priciest := slices.MaxFunc(orders, func(a, b scaling.Order) int { return cmp.Compare(a.Group.Price, b.Group.Price) })
+		hs.Canary = &Canary{item.Gang, priciest.Offer}
+	}
+	return false
 }
 
 // keepsRoom reports whether a gang has been refused so recently that it keeps the room which it has.

@@ -61,7 +61,7 @@ func (kp *keeper) keepOrTerminate(coming []*queue.Item) {
 	kp.Plan.Steps = append(kp.Plan.Steps, slices.Concat(purchases, terminations, early)...)
 }
 
-// buyCanary buys at most one node to find out whether an outage is over, however many gangs wait for that.
+// buyCanary buys at most one node to find out whether an outage or a shortage is over, however many gangs wait for that.
 func (kp *keeper) buyCanary() {
 	paused := kp.unavailable(func(u *scaling.Unavailable) bool { return u.Failed != nil })
 	for _, r := range append(paused, kp.pausedMoves...) {
@@ -70,6 +70,9 @@ func (kp *keeper) buyCanary() {
 			kp.Plan.Steps = append(kp.Plan.Steps, steps...)
 			return
 		}
+	}
+	if c := kp.holds.Canary; c != nil {
+		kp.Plan.Steps = append(kp.Plan.Steps, kp.TrialPurchase(c.Gang).BuyCanaryOf(c.Offer)...)
 	}
 }
 
