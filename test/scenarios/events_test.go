@@ -112,7 +112,7 @@ var events = map[string]struct {
 
 	"at":    {1, "TIME since the start: move the clock", at},
 	"after": {1, "DURATION: move the clock", after},
-	"pass": {1, "DURATION [restart|crash|outage|upgrade]: let the cluster run, with the manager, booting instances and all controllers; print as run does",
+	"pass": {1, "DURATION [restart|crash|outage|upgrade|rollback]: let the manager, the instances and all controllers run; print as run does",
 		pass},
 	"boot-time":    {2, "GROUP DURATION: how long its instances need during pass, including those that are booting", bootTime},
 	"autoscaler":   {1, "DURATION|never|refuses: how long the cluster's own autoscaler needs for a node during pass", autoscalerBootTime},

@@ -315,6 +315,31 @@ expect pod/second Running`},
 	})
 }
 
+func TestBackoffsSurviveAChangeOfRelease(t *testing.T) {
+	playFailureStories(t, []failureStory{
+		{"a broken image", `boot-time @xlarge 1000h
+boot-time @2xlarge 1000h
+boot-time @12xlarge 1000h
+boot-time @48xlarge 1000h
+create train
+pass 6h
+pass 1m rollback
+expect-headline No new node becomes usable
+pass 3h
+expect-purchases @xlarge 23`},
+		{"a broken zone", `cut-off-zone us-east-1a
+create api
+pass 16m
+pass 5m rollback
+expect-bound api 2
+create train
+pass 5m
+expect raycluster/train Running`},
+		{"partial launches", "vcpu-quota 20\ncreate train\npass 4h\npass 2h rollback\nexpect-purchases @xlarge 40"},
+		{"a refused job", soldOut + "create big" + firstRefusal + "pass 1m rollback\naccept @48xlarge\nfinish pod/first\npass 6m\nexpect pod/big Running"},
+	})
+}
+
 func TestJudgeObjectsToNeedlessWaits(t *testing.T) {
 	omitPurchasesOf := func(name string) func(*plan.Plan) {
 		return func(p *plan.Plan) {

@@ -24,6 +24,7 @@ const unsavedTime = 10 * time.Second
 // disturbances holds what can happen to the manager during the event pass.
 var disturbances = map[string]func(*simulate.Clock, time.Duration){
 	"restart": restartTwice, "crash": crashEarly, "outage": stayDown, "upgrade": upgradeWithoutPromises,
+	"rollback": rollBackAndUpgrade,
 }
 
 // restartTwice restarts the manager while its first steps take effect, and again while timers run.
@@ -67,6 +68,16 @@ func upgradeWithoutPromises(c *simulate.Clock, _ time.Duration) {
 	c.World.SaveLedger()
 	saved := c.World.Checkpoint()
 	saved.Promises = nil
+	c.World.TakeOver(saved)
+}
+
+// rollBackAndUpgrade takes over from a release that saved neither zones nor refusals, and that drops them if it finds any.
+func rollBackAndUpgrade(c *simulate.Clock, _ time.Duration) {
+	saved := c.World.Stop()
+	for group, l := range saved.Launches {
+		l.Zones, l.Refusals = nil, nil
+		saved.Launches[group] = l
+	}
 	c.World.TakeOver(saved)
 }
 

@@ -136,6 +136,21 @@ func TestSavedGangFormat(t *testing.T) {
 	}
 }
 
+// Earlier releases wrote only these fields of a node group. They ignore the later ones, so a rollback must find theirs unchanged.
+func TestSavedLaunchesFormat(t *testing.T) {
+	const former = `"version":"2","changedAt":"2026-01-01T10:00:00Z","lastUsable":"2026-01-01T11:00:00Z"`
+	m := mustParse(t, `{"launches":{"g5":{`+former+`}}}`)
+	l := m.Launches["g5"]
+	if got, want := l.UsableIn(""), takeover.Add(-time.Hour); !got.Equal(want) {
+		t.Errorf("the last usable node is from %s, want %s", got, want)
+	}
+	l.Zones, l.Refusals = map[string]ZoneLaunches{"a": {LastFailed: takeover}}, []snapshot.Refusal{{Gang: "g", Count: 1}}
+	m.Launches["g5"] = l
+	if text := mustEncode(t, m); !strings.HasPrefix(text, `{"launches":{"g5":{`+former+`,`) {
+		t.Errorf("the former fields have changed: %s", text)
+	}
+}
+
 func TestIncompleteEntriesAreDropped(t *testing.T) {
 	m := mustParse(t, `{"gangs":{"g":null},"relocations":[null],"observations":{"deletedRequests":{"r":null},"recentStarts":[{}]}}`)
 	if len(m.Gangs)+len(m.Relocations)+len(m.DeletedRequests)+len(m.RecentStarts) > 0 {
