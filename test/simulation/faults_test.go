@@ -185,10 +185,14 @@ func (l *process) call(ctx context.Context, key string, writes bool, lost, refus
 	return err
 }
 
-// noteSlowCall logs a call that takes unusually long. A manager decides nothing before it has read the node groups, so a slow call
+// slowCall is a call of the manager that takes unusually long.
+type slowCall struct{ sent, answered time.Time }
+
+// noteSlowCall records a call that takes unusually long. A manager decides nothing before it has read the node groups, so a slow call
 // before then delays its start.
 func (l *process) noteSlowCall(key string, takes time.Duration) {
 	l.w.logf("%s: takes %s", key, takes.Round(time.Second))
+	l.w.locked(func() { l.w.slowCalls = append(l.w.slowCalls, slowCall{time.Now(), time.Now().Add(takes)}) })
 	if l.cache != nil && !l.cache.CloudSynced() {
 		l.w.locked(func() { l.startDelayedUntil = latest(l.startDelayedUntil, time.Now().Add(takes)) })
 	}

@@ -196,15 +196,17 @@ func (w *world) isBelow(queue, top string) bool {
 	return slices.Contains(w.queueAndAncestors(queue), top)
 }
 
-// limitsChangedRecently reports whether the limits of a queue have changed within watchLag. The manager may not have
-// seen that yet.
+// limitsChangedRecently reports whether the manager may not know the present limits of a queue.
 func (w *world) limitsChangedRecently(queue string) bool {
-	for _, q := range w.queueAndAncestors(queue) {
-		if time.Since(w.limitsChanged[q]) < watchLag {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(w.queueAndAncestors(queue), func(q string) bool { return w.mayBeUnknown(w.limitsChanged[q]) })
+}
+
+// mayBeUnknown reports whether the write that arrives now may have been decided without knowing of a change. Watches lag, and a slow call
+// delays the rest of its step.
+func (w *world) mayBeUnknown(changed time.Time) bool {
+	return time.Since(changed) < watchLag || slices.ContainsFunc(w.slowCalls, func(c slowCall) bool {
+		return changed.After(c.sent.Add(-watchLag)) && changed.Before(c.answered) && time.Since(c.answered) < watchLag
+	})
 }
 
 // watchLag is the maximum delay of watch events.

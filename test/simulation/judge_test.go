@@ -24,7 +24,7 @@ func (w *world) judged(queue string, write func()) {
 	write()
 	w.judgedAt = w.changes
 	for _, v := range w.judge.Check(w.visible()) {
-		if !w.limitsChangedRecently(queue) && time.Since(w.parentChanged) >= watchLag {
+		if !w.limitsChangedRecently(queue) && !w.mayBeUnknown(w.parentChanged) {
 			w.violation("%s", v.Evidence)
 		}
 	}

@@ -44,7 +44,7 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	before, milliCPU := w.pendingCapacity(g)
 	lacksCPU := milliCPU < w.contendingMilliCPU(g) || g.gpus%1000 != 0
 	isForHead := r.Spec.TotalNodes() == 1 && g.min[ray.HeadGroup] > g.bound[ray.HeadGroup] && lacksCPU
-	isKnown := time.Since(w.limitsChanged[g.name]) > watchLag
+	isKnown := !w.mayBeUnknown(w.limitsChanged[g.name])
 	if buysGPUs && !isForHead && isKnown && g.gpus > 0 && before >= g.desired {
 		w.repeated = append(w.repeated, repeatedPurchase{time.Now(), r, w.reservedNodes(g), before - g.desired, fmt.Sprintf(
 			"%s is created for %s, which has enough reserved nodes: %d for %d", r.Name, g.name, before, g.desired)})

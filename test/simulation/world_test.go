@@ -78,6 +78,7 @@ type world struct {
 
 	// limitsChanged has, by name, when the limit of a queue changed or a gang was suspended or resized by its user.
 	limitsChanged map[string]time.Time
+	slowCalls     []slowCall
 
 	protected  map[string]time.Time // since when nodes have the do-not-disrupt annotation
 	uncordoned map[string]time.Time // when nodes were last uncordoned
