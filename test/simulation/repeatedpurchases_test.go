@@ -6,9 +6,12 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/types"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
 
 // repeatedPurchase is a purchase for a gang that seems to have enough reserved nodes. It may only replace those of them that the same plan
@@ -28,9 +31,9 @@ type sharedNodes map[string]*group
 
 // reservedNodes returns the names of the nodes that open CapacityRequests reserve for a gang. For an elastic gang, it adds the names of
 // the requests, which stand for all of their nodes. Other gangs may be promised what its minimum leaves of these. It also adds them for
-// a gang that was evicted, which may have passed its nodes on when it started elsewhere.
+// a gang that was evicted or has counted on other nodes, which may have passed on what it did not need then.
 func (w *world) reservedNodes(of *gang) (nodes []string) {
-	mayPassOn := of.desired > of.gpus || w.evictions[of.uid] > 0
+	mayPassOn := of.desired > of.gpus || w.evictions[of.uid] > 0 || w.countedOnOtherNodes[of.uid]
 	for _, r := range w.requests.list() {
 		if mayPassOn && isOpen(r) && r.Spec.Gang.UID == of.uid {
 			nodes = append(nodes, r.Name)
@@ -53,6 +56,9 @@ func (w *world) recordSharedNodes(p *plan.Plan) {
 		if !ok {
 			continue
 		}
+		if countsOnOtherNodes(p, create) {
+			w.countedOnOtherNodes[types.UID(create.Gang.UID)] = true
+		}
 		nodes := w.promisedToOthers(p, create)
 		for _, other := range p.Steps {
 			if bind, ok := other.(plan.Bind); ok && bind.Gang != create.Gang {
@@ -63,6 +69,18 @@ func (w *world) recordSharedNodes(p *plan.Plan) {
 		}
 		w.sharedNodes[create.Request] = nodes
 	}
+}
+
+// countsOnOtherNodes reports whether a purchase is meant for only some of the workers of its gang.
+func countsOnOtherNodes(p *plan.Plan, create plan.CreateCapacityRequest) bool {
+	for _, promise := range p.Promises {
+		for _, at := range promise.Places {
+			if promise.Gang == create.Gang.GangID() && at.Subgroup != ray.HeadGroup && !strings.HasPrefix(at.Node.Name, create.Request+"/") {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // promisedToOthers returns the future nodes of earlier requests that a plan promises to other gangs than the buyer.
