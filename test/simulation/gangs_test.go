@@ -155,6 +155,11 @@ func (w *world) use(queue string, but types.UID, onlyFixed bool) (milliGPU int64
 	return milliGPU
 }
 
+// heldBy returns how many GPUs, in thousandths, the bound pods of one gang of a queue use.
+func (w *world) heldBy(uid types.UID, queue string) int64 {
+	return w.use(queue, "", false) - w.use(queue, uid, false)
+}
+
 // evictableFor returns how many GPUs, in thousandths, a gang may take from preemptible workloads in a queue and its
 // descendants. It may take them from lower priorities in its own queue, and from other queues that are above their
 // quotas.
@@ -183,7 +188,7 @@ func (w *world) awaitedBy(queue string) (milliGPU int64) {
 		}
 		switch reserved, _ := w.pendingCapacity(g); {
 		case g.isComplete():
-			milliGPU += max(0, g.desired-(w.use(queue, "", false)-w.use(queue, g.uid, false)))
+			milliGPU += max(0, g.desired-w.heldBy(g.uid, queue))
 		case g.boundPods == 0 && (reserved > 0 || g.gpus%1000 != 0 && w.unusedHolder() != ""):
 			milliGPU += g.gpus
 		}

@@ -35,6 +35,9 @@ func (w *world) checkBind(p *corev1.Pod) {
 	if gpusOf(p) == 0 || w.limitsChangedRecently(queueOf(p)) || w.isAdoptedService(gangNameOf(p)) {
 		return
 	}
+	if ref := metav1.GetControllerOfNoCopy(p); ref != nil && w.heldBy(ref.UID, queueOf(p)) <= w.heldAboveQuota[ref.UID] {
+		return
+	}
 	for _, q := range w.queueAndAncestors(queueOf(p)) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		if used := w.use(q, "", true); nonPreemptible(p) && gpu.Quota >= 0 && float64(used) > gpu.Quota*1000 {
@@ -210,6 +213,7 @@ const (
 // because time without a manager does not count.
 func (w *world) checkDurations(alive time.Duration) {
 	w.checkOverLimit()
+	w.noteQueuesAboveQuota()
 	w.checkRepeatedPurchases()
 	w.observeGains()
 	boots := w.nodesArePending()

@@ -56,7 +56,7 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		return
 	}
 	needed := w.leastGPUsAfterPurchase(g)
-	needsQuota := g.nonPreemptible && !w.isAdoptedService(g.name)
+	needsQuota := g.nonPreemptible && !w.isAdoptedService(g.name) && needed > w.heldAboveQuota[g.uid]
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		// A gang that needs both victims and new nodes gets the nodes first.
@@ -68,6 +68,22 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		if used := w.use(q, g.uid, true); needsQuota && gpu.Quota >= 0 && float64(used+needed) > gpu.Quota*1000 {
 			w.violation("%s is created for %s, which exceeds the quota of queue %s: %d used, %d requested, quota %g",
 				r.Name, g.name, q, used, needed, gpu.Quota)
+		}
+	}
+}
+
+// noteQueuesAboveQuota records what the non-preemptible gangs hold when others have put their queue above its quota. A workload that has
+// started keeps its place, so it may get that much back.
+func (w *world) noteQueuesAboveQuota() {
+	for _, q := range w.queues.list() {
+		quota := q.Spec.Resources.GPU.Quota
+		if quota < 0 || !w.mayBeUnknown(w.limitsChanged[q.Name]) || float64(w.use(q.Name, "", true)) <= quota*1000 {
+			continue
+		}
+		for _, g := range w.gangs() {
+			if g.nonPreemptible && w.isBelow(g.queue, q.Name) {
+				w.heldAboveQuota[g.uid] = max(w.heldAboveQuota[g.uid], w.heldBy(g.uid, g.queue))
+			}
 		}
 	}
 }

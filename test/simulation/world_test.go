@@ -113,7 +113,8 @@ type world struct {
 	// at the last computation.
 	reconciledAt, occupiedAt, judgedAt uint64
 
-	countedOnOtherNodes map[types.UID]bool // These gangs have bought nodes for only some of their workers.
+	countedOnOtherNodes map[types.UID]bool  // These gangs have bought nodes for only some of their workers.
+	heldAboveQuota      map[types.UID]int64 // see noteQueuesAboveQuota
 
 	boundByOthers []types.UID // These RayClusters have had a pod that kube-scheduler bound.
 	racers        []types.UID // Another scheduler has bound these pods to a place that capmgr took at the same time.
@@ -136,6 +137,7 @@ func emptyWorld(d *faultSource) *world {
 	w.rayServices = newStore[*rayv1.RayService](w, "rayservice")
 	w.deployments, w.replicaSets = newStore[*appsv1.Deployment](w, "deployment"), newStore[*appsv1.ReplicaSet](w, "replicaset")
 	w.hanging, w.countedOnOtherNodes = map[types.UID]bool{}, map[types.UID]bool{}
+	w.heldAboveQuota = map[types.UID]int64{}
 	w.gains = gains{map[types.UID]bool{}, map[types.UID]time.Time{}}
 	w.classes = newStore[*schedulingv1.PriorityClass](w, "class")
 	w.clusters, w.requests =
