@@ -158,13 +158,22 @@ func (m *Market) BuyWarmSuccessor(n *snapshot.Node, queue string) (steps []plan.
 	}
 	for _, o := range offers {
 		if w.take(nil, o, 1) == 1 {
-			w.purchase(m.refOfNode(n), queue, o, 1)
+			w.purchase(m.refOfNode(n), m.payerOfSuccessor(n, queue), o, 1)
 			return w.steps, false
 		}
 		e := m.Limits.Refusal(nil, o.Group, 1)
 		isLimited = isLimited || (e != nil && e.Kind.CountsExistingNodes() && o.Unavailable == Available)
 	}
 	return nil, isLimited
+}
+
+// payerOfSuccessor returns the queue for which an empty node is kept, unless the node was not bought for that queue. A successor is not
+// checked against the queue's limits, so it must not count against them where its predecessor did not.
+func (m *Market) payerOfSuccessor(n *snapshot.Node, queue string) string {
+	if i := m.Snapshot.NodeGroup(n.Group).Instance(n.InstanceID); i != nil && slices.Contains(m.pathOf(i.Queue), queue) {
+		return queue
+	}
+	return ""
 }
 
 // CountSuccessors counts the nodes of some requests against the limits of the cluster. Their trial has been rolled back.
