@@ -15,7 +15,7 @@ func (c *settings) addLimits(snap *snapshot.Snapshot) {
 	snap.CloudPollInterval = ptr.Deref(duration(config.CloudPollInterval), 0)
 	snap.ChargesOnlyRequests = !ptr.Deref(config.Pricing.ChargeWholeNodes, true)
 	for _, g := range config.NodeGroups {
-		if g.Provider == v1alpha1.ProviderAWS && config.AWS.InterruptionQueue == "" {
+		if g.External() || (g.Provider == v1alpha1.ProviderAWS && config.AWS.InterruptionQueue == "") {
 			snap.GroupsWithoutNotices = append(snap.GroupsWithoutNotices, g.Name)
 		}
 	}

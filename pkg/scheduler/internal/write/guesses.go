@@ -58,10 +58,11 @@ func (wr *Writer) secureInterruptedJobs() {
 	}
 }
 
-// endsWithoutNotice reports whether a pod is bound to a Spot node whose interruption capmgr would not hear of in time.
+// endsWithoutNotice reports whether a pod is bound to a Spot node whose interruption capmgr would not hear of in time. Karpenter
+// announces an interruption by deleting the node, whoever has asked for that node.
 func (wr *Writer) endsWithoutNotice(a plan.Assignment) bool {
 	n := wr.Snapshot.Node(a.Node)
-	return wr.Snapshot.IsSpot(n) && slices.Contains(wr.Snapshot.GroupsWithoutNotices, n.Group)
+	return wr.Snapshot.IsSpot(n) && n.NodePool() == "" && (n.Group == "" || slices.Contains(wr.Snapshot.GroupsWithoutNotices, n.Group))
 }
 
 // letRayRefuse makes the eviction of a running job's idle workers depend on Ray's consent, as their removal by a resize does. The report that
