@@ -1,4 +1,4 @@
-# A NodePool with A10G GPUs. See docs/nodes/karpenter.md.
+# A NodePool with A10G GPUs. See docs/start/install.md#prepare-your-gpu-nodepools.
 apiVersion: karpenter.sh/v1
 kind: NodePool
 metadata: {name: gpu}

@@ -1,4 +1,4 @@
-# A RayJob with two workers that prints the names of their GPUs. See docs/nodes/karpenter.md and docs/nodes/auto-scaling-groups.md.
+# A RayJob with two workers that prints the names of their GPUs. See docs/start/install.md and docs/nodes/auto-scaling-groups.md.
 apiVersion: ray.io/v1
 kind: RayJob
 metadata: {name: first}
