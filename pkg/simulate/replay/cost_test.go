@@ -85,10 +85,10 @@ func TestRestartsAreLimited(t *testing.T) {
 	checkNear(t, "evictions", float64(compare(t, r)[0].MostEvictions), 2)
 }
 
-// TestQuotaSparesRestartedJobs: a queue asks for its quota four times. The job with one GPU is the smallest victim,
-// and after two restarts the other one has to give way.
-func TestQuotaSparesRestartedJobs(t *testing.T) {
-	r := replayOf(t, "3", "job,submit_s,duration_s,gpus,queue\nsmall,0,36000,1,x\nlarge,0,36000,2,x\n"+
+// TestEqualVictimsTakeTurns: a queue asks for its quota four times. The job that has just been restarted would lose the least
+// work, but the other one gives way just as often.
+func TestEqualVictimsTakeTurns(t *testing.T) {
+	r := replayOf(t, "2", "job,submit_s,duration_s,gpus,queue\nfirst,0,36000,1,x\nsecond,0,36000,1,x\n"+
 		"a,5000,60,1,y\nb,10000,60,1,y\nc,15000,60,1,y\nd,20000,60,1,y")
 	r.Queues = r.queues()
 	r.Queues[1].Spec.Resources.GPU.Quota = 1
