@@ -99,9 +99,10 @@ const harmlessPlaces = `\w+VolumeSource\..* SELinuxOptions\..* NodeSystemInfo\..
 	CapacityRequestSpec.HourlyCost CapacityRequestStatus.Summary DeviceCounterConsumption.CounterSet IPBlock.Except IdlePolicy.Invalid
 	ImageVolumeStatus.ImageRef Memory.BootedLaunches Memory.Repairs Node.Activity NodePodPreemptionPolicy.DisableResizePreemption
 	ObjectMeta.Finalizers ObjectMeta.SelfLink PodSpec.DeprecatedServiceAccount PodSpec.HostnameOverride PodSpec.Subdomain
-	Gang.PreemptedFor RecentPreemption.Other RejectionBackoff.RejectedOn RayCronJobSpec.Schedule ScaleStrategy.WorkersToDelete
-	ServicePort.AppProtocol Shape.Accelerator State.Session StorageClass.Provisioner StoredError.Message TokenRequest.Audience
-	TypePrices.NotSoldIn Version.Spec VolumeAttachmentSpec.Attacher VolumeMount.BindMountOptions VolumeMount.SubPathExpr`
+	Gang.PreemptedFor RecentPreemption.Other Refusal.Cause Refusal.PodSetHash RejectionBackoff.RejectedOn RayCronJobSpec.Schedule
+	ScaleStrategy.WorkersToDelete ServicePort.AppProtocol Shape.Accelerator State.Session StorageClass.Provisioner StoredError.Message
+	TokenRequest.Audience TypePrices.NotSoldIn Version.Spec VolumeAttachmentSpec.Attacher VolumeMount.BindMountOptions
+	VolumeMount.SubPathExpr`
 
 var harmless = regexp.MustCompile(`(` + strings.Join(strings.Fields(harmlessEndings), "|") + `)s?$|^(` +
 	strings.Join(strings.Fields(harmlessPlaces), "|") + `)$`)
