@@ -6,6 +6,7 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
@@ -63,10 +64,13 @@ func (j *Limits) restoresLoss(s *step) bool {
 	return slices.ContainsFunc(j.lossesOf(s), func(l *loss) bool { return hasVersions(l.workload) || !l.isByCapmgr || !l.isOnSoundNode() })
 }
 
-// lostAbove returns the pods that a workload has lost while its queue used more than it may now, which means that the limit was lowered.
+// lostAbove returns the pods that a workload has lost before the limits of its queue were changed, or while the queue used more than it
+// may now, which means that they were changed earlier.
 func (j *Limits) lostAbove(s *step, queue string, most float64, of func(*pod) float64) (lost []*pod) {
 	for _, l := range j.lossesOf(s) {
-		if total(only(l.from.pods, func(p *pod) bool { return p.runs() && l.from.isIn(p.queue, queue) }), of) > most {
+		then := l.from.queues[queue]
+		hasChanged := then != nil && !equality.Semantic.DeepEqual(then.Spec.Resources, j.now.queues[queue].Spec.Resources)
+		if hasChanged || total(only(l.from.pods, func(p *pod) bool { return p.runs() && l.from.isIn(p.queue, queue) }), of) > most {
 			lost = append(lost, l.pod)
 		}
 	}

@@ -119,6 +119,13 @@ const gangLabel = "ray.io/cluster"
 
 func gangNameOf(p *corev1.Pod) string { return p.Labels[gangLabel] }
 
+func gangUIDOf(p *corev1.Pod) types.UID {
+	if ref := metav1.GetControllerOfNoCopy(p); ref != nil && ref.Kind == "RayCluster" {
+		return ref.UID
+	}
+	return p.UID
+}
+
 // hasBudget reports whether a PodDisruptionBudget protects a gang.
 func (w *world) hasBudget(gang string) bool { return w.budgets.get("ml/"+gang) != nil }
 

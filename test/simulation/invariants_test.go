@@ -32,10 +32,13 @@ func (w *world) checkBind(p *corev1.Pod) {
 		w.violation("%v", err)
 	}
 	w.checkSharedGPUs(p)
-	if gpusOf(p) == 0 || w.limitsChangedRecently(queueOf(p)) || w.isAdoptedService(gangNameOf(p)) {
+	if gpusOf(p) == 0 {
 		return
 	}
-	if ref := metav1.GetControllerOfNoCopy(p); ref != nil && w.heldBy(ref.UID, queueOf(p)) <= w.heldAboveQuota[ref.UID] {
+	uid := gangUIDOf(p)
+	held := w.heldBy(uid, queueOf(p))
+	w.mostHeld[uid] = max(w.mostHeld[uid], held)
+	if held <= w.keptPlaces[uid] || w.limitsChangedRecently(queueOf(p)) || w.isAdoptedService(gangNameOf(p)) {
 		return
 	}
 	for _, q := range w.queueAndAncestors(queueOf(p)) {
@@ -89,6 +92,7 @@ func (w *world) checkEvict(p *corev1.Pod) {
 			continue
 		}
 		w.checkGain(g, p)
+		delete(w.mostHeld, g.uid) // The victim of a preemption keeps no place.
 		if g.nonPreemptible && !g.suspended && g.isComplete() && !w.isMove(g, p) {
 			w.violation("evicted %s of %s, which is not preemptible", p.Name, g.name)
 		}
@@ -213,7 +217,7 @@ const (
 // because time without a manager does not count.
 func (w *world) checkDurations(alive time.Duration) {
 	w.checkOverLimit()
-	w.noteQueuesAboveQuota()
+	w.noteKeptPlaces()
 	w.checkRepeatedPurchases()
 	w.observeGains()
 	boots := w.nodesArePending()

@@ -56,7 +56,10 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 		return
 	}
 	needed := w.leastGPUsAfterPurchase(g)
-	needsQuota := g.nonPreemptible && !w.isAdoptedService(g.name) && needed > w.heldAboveQuota[g.uid]
+	if needed <= w.keptPlaces[g.uid] {
+		return
+	}
+	needsQuota := g.nonPreemptible && !w.isAdoptedService(g.name)
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		// A gang that needs both victims and new nodes gets the nodes first.
@@ -72,17 +75,23 @@ func (w *world) checkRequest(r *v1alpha1.CapacityRequest) {
 	}
 }
 
-// noteQueuesAboveQuota records what the non-preemptible gangs hold when others have put their queue above its quota. A workload that has
-// started keeps its place, so it may get that much back.
-func (w *world) noteQueuesAboveQuota() {
+// noteKeptPlaces records what gangs may get back beyond a limit or quota, because a queue has changed or another scheduler has overfilled
+// it. A workload that has started gets back the pods that it loses, though no more than it had.
+func (w *world) noteKeptPlaces() {
 	for _, q := range w.queues.list() {
-		quota := q.Spec.Resources.GPU.Quota
-		if quota < 0 || !w.mayBeUnknown(w.limitsChanged[q.Name]) || float64(w.use(q.Name, "", true)) <= quota*1000 {
+		if !w.mayBeUnknown(w.limitsChanged[q.Name]) {
 			continue
 		}
 		for _, g := range w.gangs() {
-			if g.nonPreemptible && w.isBelow(g.queue, q.Name) {
-				w.heldAboveQuota[g.uid] = max(w.heldAboveQuota[g.uid], w.heldBy(g.uid, g.queue))
+			if g.boundPods == 0 && w.mostHeld[g.uid] == 0 || !w.isBelow(g.queue, q.Name) {
+				continue
+			}
+			had := max(w.mostHeld[g.uid], w.heldBy(g.uid, g.queue))
+			exceeds := func(most float64, onlyFixed bool) bool {
+				return most >= 0 && float64(w.use(q.Name, g.uid, onlyFixed)+had) > most*1000
+			}
+			if gpu := q.Spec.Resources.GPU; exceeds(gpu.Limit, false) || g.nonPreemptible && exceeds(gpu.Quota, true) {
+				w.keptPlaces[g.uid] = max(w.keptPlaces[g.uid], had)
 			}
 		}
 	}
