@@ -36,8 +36,8 @@ func NewExplainCommand(nodeGroup func(cmd *cobra.Command, name string) error) *c
 		Use:   "explain (NAME | TYPE/NAME | TYPE NAME | TYPE/NAMESPACE/NAME)",
 		Short: "Show why a workload waits, and what happens next",
 		Long: `For a workload, explain prints why it waits, what happens next, what you can do, and which nodes were requested for it.
-It also warns about labels and annotations that capmgr ignores. With --verbose, it lists the nodes and node groups that
-were considered when the status last changed, and why the pods do not fit on each.
+It also warns about labels and annotations that capmgr ignores. With --verbose, it adds the background, such as who uses
+a limit or why the workload has Spot nodes, and lists the nodes and node groups on which the pods do not fit.
 
 For a Deployment or StatefulSet, it prints how many pods run, and the most common reason why the others wait. For a
 RayService that is being upgraded, the new cluster comes first.
@@ -75,7 +75,7 @@ Types: ` + strings.Join(kindNames(), ", "),
 	}
 	flags.addTo(cmd.Flags())
 	AddConfigFlags(cmd)
-	cmd.Flags().BoolP("verbose", "v", false, "also print the nodes and node groups that were considered")
+	cmd.Flags().BoolP("verbose", "v", false, "also print the background, and the nodes and node groups that were considered")
 	AddOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
@@ -330,12 +330,11 @@ func ofPod(ctx context.Context, c cluster, namespace, name string) (plan.Status,
 }
 
 // addDetails adds the details from a pod's annotation to a status. It skips a running pod, whose details are out of date.
-func addDetails(v *plan.Status, pod *corev1.Pod) (err error) {
+func addDetails(v *plan.Status, pod *corev1.Pod) error {
 	if v.Reason == plan.Running {
 		return nil
 	}
-	v.Details, err = plan.ParseDetails(pod.Annotations[v1alpha1.DetailsAnnotation])
-	if err != nil {
+	if err := v.ReadPodDetails(pod.Annotations[v1alpha1.DetailsAnnotation]); err != nil {
 		return fmt.Errorf("pod %s/%s: %w", pod.Namespace, pod.Name, err)
 	}
 	return nil

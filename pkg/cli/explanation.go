@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 )
@@ -61,6 +62,9 @@ func (p Printer) Statuses(statuses []plan.Status, requests []v1alpha1.CapacityRe
 	for k, e := range all {
 		if k > 0 {
 			fmt.Fprintln(out)
+		}
+		if !p.Verbose {
+			e.Background = message.Text{}
 		}
 		printStatus(out, e.Status, p.Now, terminal.Width(out))
 		if p.Verbose {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/simulate/trial"
 )
 
@@ -14,6 +15,7 @@ import (
 func NewPlanCommand() *cobra.Command {
 	var at managerFlags
 	var output string
+	var verbose bool
 	cmd := &cobra.Command{
 		Use:   "plan",
 		Short: "Show what would happen to a new workload",
@@ -42,22 +44,28 @@ A Ray head without any of its requested workers does not count as running.`,
 				return err
 			}
 			t.LeftOut = append(t.LeftOut, workloads.LeftOut...)
-			return PrintTrial(cmd.OutOrStdout(), t, output)
+			return PrintTrial(cmd.OutOrStdout(), t, output, verbose)
 		},
 	}
 	at.add(cmd.Flags())
 	AddFileFlags(cmd, "with new workloads")
+	cmd.Flags().BoolVarP(&verbose, "verbose", "v", false, "with --filename, also print the background of each status")
 	AddOutputFlag(cmd, &output, "text", "json")
 	return cmd
 }
 
 // PrintTrial prints what would happen to a workload, as text or JSON. It returns an ExitCode unless the workload would run immediately.
-func PrintTrial(out io.Writer, t *trial.Trial, output string) error {
+func PrintTrial(out io.Writer, t *trial.Trial, output string, verbose bool) error {
 	if output == "json" {
 		if err := PrintJSON(out, t); err != nil {
 			return err
 		}
 	} else {
+		if !verbose {
+			for k := range t.Workloads {
+				t.Workloads[k].Background = message.Text{}
+			}
+		}
 		t.Fprint(out)
 	}
 	switch {

@@ -22,6 +22,7 @@ const (
 )
 
 // printStatus prints a status with one statement per line. Lines that exceed the width are wrapped and indented, unless the width is 0.
+// It prints the background if the status has one.
 func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	where := ""
 	if v.Queue != "" {
@@ -51,6 +52,9 @@ func printStatus(out io.Writer, v plan.Status, now time.Time, width int) {
 	if !v.Advice.IsZero() {
 		row(adviceHeading, v.Advice)
 	}
+	if !v.Background.IsZero() {
+		row("Background", v.Background)
+	}
 }
 
 // linesOf splits a text into one line for each sentence or clause. It does not look for capital letters, because a sentence
@@ -64,8 +68,10 @@ func linesOf(text message.Text) []string {
 func printDetails(out io.Writer, v plan.Status) {
 	d := v.Details
 	if d == nil {
-		fmt.Fprintln(out, "\nThere are no details: no nodes were considered, "+
-			"or at least ten other workloads of the queue come first.")
+		if v.Background.IsZero() {
+			fmt.Fprintln(out, "\nThere are no details: no nodes were considered, "+
+				"or at least ten other workloads of the queue come first.")
+		}
 		return
 	}
 	nodes := NewTable("Nodes", "Example", "Free GPUs", "GPUs", "Obstacle")

@@ -50,7 +50,7 @@ type podScheduled struct {
 	reason        string
 	message       string
 	nominatedNode string
-	details       *plan.Details
+	details       string
 }
 
 func (s podScheduled) isSet() bool {
@@ -201,7 +201,7 @@ func (w *podConditionWriter) otherPendingPods(statuses []*plan.Status) []podSche
 					pod:     pod,
 					reason:  string(st.Reason),
 					message: st.WithStartTime(w.now(), "15:04").Paragraph().String(),
-					details: st.Details,
+					details: st.PodDetailsText(),
 				})
 			}
 		case all || len(replace) > 0:
@@ -261,7 +261,7 @@ func (w *podConditionWriter) write(ctx context.Context, s podScheduled) error {
 	}
 	metadata := map[string]any{"uid": s.pod.UID, "resourceVersion": s.pod.ResourceVersion}
 	// The API server accepts annotations in a patch of the status.
-	if s.details != nil || s.pod.Annotations[v1alpha1.DetailsAnnotation] != "" {
+	if s.details != "" || s.pod.Annotations[v1alpha1.DetailsAnnotation] != "" {
 		metadata["annotations"] = map[string]any{v1alpha1.DetailsAnnotation: detailsValue(s.details)}
 	}
 	data, err := json.Marshal(map[string]any{

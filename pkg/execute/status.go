@@ -178,7 +178,7 @@ func (w *gangStatusWriter) setStatus(ctx context.Context, o snapshot.ObjectRef, 
 		"uid": o.UID, // The patch fails for a new object of the same name.
 		"annotations": map[string]any{
 			v1alpha1.StatusAnnotation:                     s.Text(),
-			v1alpha1.DetailsAnnotation:                    detailsValue(s.Details),
+			v1alpha1.DetailsAnnotation:                    detailsValue(s.Details.Text()),
 			v1alpha1.FormerKey(v1alpha1.StatusAnnotation): s.FormerText(),
 		},
 	}})
@@ -193,11 +193,11 @@ func (w *gangStatusWriter) setStatus(ctx context.Context, o snapshot.ObjectRef, 
 }
 
 // detailsValue returns the value of DetailsAnnotation for a merge patch. A nil value removes the annotation.
-func detailsValue(d *plan.Details) any {
-	if d == nil {
+func detailsValue(text string) any {
+	if text == "" {
 		return nil
 	}
-	return d.Text()
+	return text
 }
 
 // setScheduledCondition updates ConditionScheduled on RayClusters and RayServices, for kubectl wait. The other

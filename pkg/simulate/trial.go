@@ -250,6 +250,8 @@ func (t *observed) addWorkload(s *plan.Status) {
 		Reason:   s.Reason,
 		Message:  s.Message,
 		Advice:   lint.AdviceAmong(t.forecast.World.Decided().QueueNames(), s),
+
+		Background: s.Background,
 	}
 	if g := t.forecast.World.Decided().Gang(s.Gang.GangID()); g != nil {
 		added.Priority, added.NonPreemptible = new(g.Priority), g.NonPreemptible

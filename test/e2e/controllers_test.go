@@ -96,11 +96,11 @@ func (s *testEnv) replicasOf(t *testing.T, app string) (names []string) {
 	return names
 }
 
-// waitForExplanation waits until the output of `capmgr explain` has some words.
+// waitForExplanation waits until the output of `capmgr explain -v` has some words.
 func (s *testEnv) waitForExplanation(t *testing.T, namespace, what string, words ...string) {
 	t.Helper()
 	eventually(t, 30*time.Second, "capmgr explain "+what, func(ctx context.Context) (bool, string, error) {
-		out, errOut, status, err := s.Capmgr(ctx, "explain", "-n", namespace, what)
+		out, errOut, status, err := s.Capmgr(ctx, "explain", "-v", "-n", namespace, what)
 		for _, word := range words {
 			if !strings.Contains(out, word) {
 				return false, out + errOut, err

@@ -92,7 +92,7 @@ func queueLine(q plan.QueueStatus) string {
 var incidentalParts = []partOfPlan{
 	{"messages", func(p *plan.Plan) []string {
 		return linesOf(p.Statuses, func(s *plan.Status) string {
-			return fmt.Sprint(s.Gang, " ", s.Sentence(), " ", s.ETA)
+			return fmt.Sprint(s.Gang, " ", s.Sentence(), " ", s.Background, " ", s.ETA)
 		})
 	}},
 	{"nominated nodes", func(p *plan.Plan) []string { return []string{fmt.Sprint(p.Nominations)} }},

@@ -38,9 +38,10 @@ func TestReferenceFindsEachWrongNumber(t *testing.T) {
 			p := s.world.Decide()
 			k := slices.IndexFunc(p.Statuses, func(s *plan.Status) bool { return s.Gang.Name == "new" })
 			status := *p.Statuses[k]
-			text, facts := status.Paragraph().String(), status.Facts()
+			text, facts := statusText(&status), status.Facts()
 			isAccepted := func(facts []plan.Fact) bool {
 				status.Message, status.NextAction, status.Advice = message.Plain(text), message.Text{}, message.Text{}
+				status.Background = message.Text{}
 				for _, f := range facts {
 					status.Message = f.In(status.Message)
 				}

@@ -15,19 +15,30 @@ import (
 // This file has all the code that reads the sentences in a plan. A scenario sees a sentence only if it asks for it with
 // one of the events below.
 
-// planText returns a plan as `capmgr plan` prints it.
+// planText returns a plan as `capmgr plan` prints it, followed by the backgrounds of its statuses.
 func planText(p *plan.Plan) string {
 	var b strings.Builder
 	plan.Fprint(&b, p)
+	for _, s := range p.Statuses {
+		if !s.Background.IsZero() {
+			fmt.Fprintf(&b, "%s has the background: %s.\n", s.Gang, s.Background)
+		}
+	}
 	return b.String()
 }
 
-func statusText(s *plan.Status) string { return s.Sentence() }
+// statusText returns a status, followed by its background in brackets.
+func statusText(s *plan.Status) string {
+	if s.Background.IsZero() {
+		return s.Sentence()
+	}
+	return fmt.Sprintf("%s [%s.]", s.Sentence(), s.Background)
+}
 
 // checkSentences requires that whatever follows the message of a status begins like a sentence.
 func checkSentences(_ *snapshot.Snapshot, p *plan.Plan) error {
 	for _, s := range p.Statuses {
-		for _, text := range []string{s.NextAction.String(), s.Advice.String()} {
+		for _, text := range []string{s.NextAction.String(), s.Advice.String(), s.Background.String()} {
 			if first, _ := utf8.DecodeRuneInString(text); unicode.IsLower(first) && !strings.HasPrefix(text, "capmgr") {
 				return fmt.Errorf("a sentence in the status of %s begins in lower case: %s", s.Gang, text)
 			}

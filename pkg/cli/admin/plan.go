@@ -29,7 +29,9 @@ type localPlan struct {
 	config, snapshot string
 	connect          func() (*v1alpha1.Config, *rest.Config, error) // This is not called if there is a snapshot.
 
-	namespace, output string // These come from the flags of cli.NewPlanCommand.
+	// These come from the flags of cli.NewPlanCommand.
+	namespace, output string
+	verbose           bool
 }
 
 // addLocalPlans lets the plan command work without the manager. It can then use another configuration or a snapshot, and print
@@ -58,7 +60,7 @@ Without --filename, the exit status is 0 if there is nothing to do, 1 if the pla
 	askManager := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		text := func(flag string) string { return f.Lookup(flag).Value.String() }
-		o.namespace, o.output = text("namespace"), text("output")
+		o.namespace, o.output, o.verbose = text("namespace"), text("output"), text("verbose") == "true"
 		if *noCluster {
 			return o.tryFiles(cmd, errors.New("--no-cluster needs a NodePool of Karpenter: pass its file with another --filename"))
 		}
@@ -137,7 +139,7 @@ func (o localPlan) try(ctx context.Context, out io.Writer, workloads cli.Workloa
 		return err
 	}
 	t.LeftOut = append(t.LeftOut, workloads.LeftOut...)
-	return cli.PrintTrial(out, t, o.output)
+	return cli.PrintTrial(out, t, o.output, o.verbose)
 }
 
 func (o localPlan) decode(workloads cli.Workloads) ([]runtime.Object, error) {

@@ -87,7 +87,7 @@ func (o localPlan) tryFiles(cmd *cobra.Command, withoutNodePools error) error {
 		return err
 	}
 	t.LeftOut, t.Assumptions = append(t.LeftOut, workloads.LeftOut...), c.assumptions
-	return cli.PrintTrial(cmd.OutOrStdout(), t, o.output)
+	return cli.PrintTrial(cmd.OutOrStdout(), t, o.output, o.verbose)
 }
 
 // hugeQuantity matches a value such as 1e999999999, with which Kubernetes' quantities would compute for hours.

@@ -64,7 +64,9 @@ type WorkloadDetails struct {
 	Why    message.Spans      `json:"why"`
 	When   message.Spans      `json:"when"`
 	Help   message.Spans      `json:"help,omitempty"`
-	Groups []Group            `json:"groups"`
+	// Background has what else is known about its status.
+	Background message.Spans `json:"background,omitempty"`
+	Groups     []Group       `json:"groups"`
 	// Cost is what its running pods have cost since they started.
 	Cost snapshot.Dollars `json:"costMicroDollars,omitempty"`
 	// History lists the oldest event first.
@@ -93,6 +95,7 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	w.Why = v.renderPast(statusText(status, status.Message))
 	w.Help = v.renderPast(statusText(status, lint.AdviceAmong(in.Snapshot.QueueNames(), status)))
 	w.When = v.renderPast(in.whenOf(status, w.Workload))
+	w.Background = v.renderPast(statusText(status, status.Background))
 	w.Considered = v.reader.Details(status.Details)
 	w.OpensQueue = v.opensQueue(g.Queue) && in.Snapshot.Queue(g.Queue) != nil
 	for _, p := range g.Members {
@@ -144,6 +147,10 @@ func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	case status.Reason == plan.Finished:
 		return message.Sentences(message.Plain("It will not run again"), next)
 	case w.Health == snapshot.Failing:
+		return next
+	case w.Running && status.ExpectedStart().After(now):
+		return message.Format("Its next pod is expected to start at %s", Clock(status.ETA, now))
+	case w.Running && !next.IsZero():
 		return next
 	case w.Running && !w.Expected.IsZero():
 		return message.Format("It is expected to end at %s", Clock(w.Expected, now))

@@ -20,15 +20,15 @@ func everything() overview.Viewer {
 func TestWorkload(t *testing.T) {
 	in := incidents.Named("queue-at-limit")
 	w := overview.WorkloadOf(in, everything(), "speech", "raycluster", "conformer")
-	if w == nil || w.Running || !strings.Contains(w.Why.String(), "whisper") {
+	if w == nil || w.Running || !strings.Contains(w.Background.String(), "whisper") {
 		t.Fatalf("got %+v", w)
 	}
 	for _, want := range []message.Span{
 		{Text: "speech", Object: message.Object{Kind: "Queue", Name: "speech"}},
 		{Text: "whisper", Object: message.Object{Kind: "RayCluster", Namespace: "speech", Name: "whisper"}},
 	} {
-		if !slices.Contains(w.Why, want) {
-			t.Errorf("%v does not name %+v", w.Why, want)
+		if !slices.Contains(slices.Concat(w.Why, w.Background), want) {
+			t.Errorf("%v and %v do not name %+v", w.Why, w.Background, want)
 		}
 	}
 	nobody := overview.Viewer{Namespaces: func(string) bool { return false }, Nodes: true, Queues: true}

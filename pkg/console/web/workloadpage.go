@@ -91,7 +91,8 @@ func (v workloadView) answer() element {
 	}
 	return section("h-status", true, heading("h-status", "Status", h.Code(h.Class("quiet"), g.Text(plan.Status{Reason: v.Reason, Health: v.Health}.State()))),
 		h.Dl(h.Class("answer"), line(choose(v.Running || v.isOver(), "Now", "Why it waits"), v.Why),
-			line(choose(v.Running || v.isOver(), "What comes next", "When it starts"), v.When), line("What you can do", v.Help)))
+			line(choose(v.Running || v.isOver(), "What comes next", "When it starts"), v.When), line("What you can do", v.Help)),
+		g.If(len(v.Background) > 0, h.Details(h.Class("background"), h.Summary(g.Text("Background")), h.P(sentence(v.Background)))))
 }
 
 func (v workloadView) changes(f frame) element {

@@ -74,6 +74,21 @@ func (t Text) Capitalized() Text {
 	return Plain(string(unicode.ToUpper(first)) + t.full[size:])
 }
 
+// ReplaceStart replaces the first words of a text, if it begins with them and they are no name.
+func (t Text) ReplaceStart(words, replacement string) Text {
+	switch s := t.structure.(type) {
+	case nil:
+		if rest, found := strings.CutPrefix(t.full, words); found {
+			return Plain(replacement + rest)
+		}
+	case *sequence:
+		parts := slices.Clone(s.parts)
+		parts[0] = parts[0].ReplaceStart(words, replacement)
+		return Join(s.separator, parts...)
+	}
+	return t
+}
+
 // walk calls visit with the pieces of the full text in order. A piece is a name, a separator or plain text.
 func (t Text) walk(visit func(piece string, named Object, endsClause bool)) {
 	switch s := t.structure.(type) {

@@ -17,6 +17,13 @@ type Details struct {
 	NodeGroups []NodeGroupLine `json:"nodeGroups,omitempty"`
 }
 
+// podDetails is written on a pod whose status is only in its condition, which has no place for the background.
+type podDetails struct {
+	*Details
+
+	Background message.Text `json:"background,omitzero"`
+}
+
 // NodeLine describes nodes that have the same GPUs and the same obstacle.
 type NodeLine struct {
 	Count    int          `json:"count"`
@@ -39,6 +46,25 @@ func (d *Details) Text() string {
 	if d == nil {
 		return ""
 	}
+	return podDetails{Details: d}.text()
+}
+
+// PodDetailsText returns the table and the background as they are written on a pod, or "" if the status has neither.
+func (s *Status) PodDetailsText() string {
+	if s.Details == nil && s.Background.IsZero() {
+		return ""
+	}
+	return podDetails{s.Details, s.Background}.text()
+}
+
+// ReadPodDetails sets the table and the background from what PodDetailsText wrote.
+func (s *Status) ReadPodDetails(text string) error {
+	d, err := parseDetails(text)
+	s.Details, s.Background = d.Details, d.Background
+	return err
+}
+
+func (d podDetails) text() string {
 	text, err := json.Marshal(d)
 	if err != nil { // This cannot happen with strings and numbers.
 		return ""
@@ -48,12 +74,16 @@ func (d *Details) Text() string {
 
 // ParseDetails reads what Text wrote.
 func ParseDetails(text string) (*Details, error) {
+	d, err := parseDetails(text)
+	return d.Details, err
+}
+
+func parseDetails(text string) (d podDetails, _ error) {
 	if text == "" {
-		return nil, nil
+		return d, nil
 	}
-	d := &Details{}
-	if err := json.Unmarshal([]byte(text), d); err != nil {
-		return nil, fmt.Errorf("parse details of a status: %w", err)
+	if err := json.Unmarshal([]byte(text), &d); err != nil {
+		return podDetails{}, fmt.Errorf("parse details of a status: %w", err)
 	}
 	return d, nil
 }

@@ -75,7 +75,7 @@ func (f Fact) In(t message.Text) message.Text { return t.WithNote(f) }
 
 // Facts returns the numbers that a status states. A status that was stored or rendered for a reader has none.
 func (s Status) Facts() (facts []Fact) {
-	for _, t := range []message.Text{s.Message, s.NextAction, s.Advice} {
+	for _, t := range []message.Text{s.Message, s.NextAction, s.Advice, s.Background} {
 		for _, note := range t.Notes() {
 			if f, is := note.(Fact); is {
 				facts = append(facts, f)

@@ -103,7 +103,7 @@ func (r *Reader) nodes() map[string]bool {
 // Status returns a status as the reader may see it. It returns the same pointer if nothing is hidden.
 func (r *Reader) Status(s *Status) *Status {
 	out := *s
-	for _, text := range []*message.Text{&out.Message, &out.NextAction, &out.Advice, &out.PreemptedFor, &out.Warning} {
+	for _, text := range []*message.Text{&out.Message, &out.NextAction, &out.Advice, &out.Background, &out.PreemptedFor, &out.Warning} {
 		*text = text.For(r)
 	}
 	if s.Details == nil && out.SameAs(s) {

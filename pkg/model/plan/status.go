@@ -92,6 +92,8 @@ type Status struct {
 	NextAction message.Text `json:"nextAction,omitzero"`
 	// Advice says what the user can do.
 	Advice message.Text `json:"advice,omitzero"`
+	// Background has what else is known, such as who uses a limit or why the nodes are Spot nodes. It is shown only on request.
+	Background message.Text `json:"background,omitzero"`
 
 	// ETA is when the gang is expected to start, or zero if that is not known.
 	ETA time.Time `json:"eta,omitzero"`
@@ -185,7 +187,7 @@ func StatusOf(g *snapshot.Gang) Status {
 // SameAs reports whether two statuses say the same, even if they are about different gangs.
 func (s *Status) SameAs(o *Status) bool {
 	return s.Reason == o.Reason && s.Health == o.Health && s.Message.Equal(o.Message) && s.NextAction.Equal(o.NextAction) &&
-		s.Advice.Equal(o.Advice) && s.ETA.Equal(o.ETA) && s.Provisional == o.Provisional &&
+		s.Advice.Equal(o.Advice) && s.Background.Equal(o.Background) && s.ETA.Equal(o.ETA) && s.Provisional == o.Provisional &&
 		s.PreemptedFor.Equal(o.PreemptedFor) && s.Obstacle == o.Obstacle && s.ETAIsRetry == o.ETAIsRetry
 }
 
@@ -200,6 +202,7 @@ func (s *Status) For(g *snapshot.Gang) Status {
 	out := StatusOf(g)
 	out.Reason, out.Message, out.NextAction, out.Advice, out.ETA = s.Reason, s.Message, s.NextAction, s.Advice, s.ETA
 	out.Provisional, out.PreemptedFor, out.Obstacle, out.ETAIsRetry = s.Provisional, s.PreemptedFor, s.Obstacle, s.ETAIsRetry
+	out.Background = s.Background
 	return out
 }
 

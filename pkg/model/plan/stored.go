@@ -18,6 +18,7 @@ type stored struct {
 	Message    message.Text `json:"message"`
 	NextAction message.Text `json:"nextAction,omitzero"`
 	Advice     message.Text `json:"advice,omitzero"`
+	Background message.Text `json:"background,omitzero"`
 	ETA        string       `json:"eta,omitempty"` // It is in RFC 3339 format, to the second.
 	ETAIsRetry bool         `json:"etaIsRetry,omitempty"`
 
@@ -46,6 +47,7 @@ func (s Status) Text() string {
 		Message:       s.Message,
 		NextAction:    s.NextAction,
 		Advice:        s.Advice,
+		Background:    s.Background,
 		ETAIsRetry:    s.ETAIsRetry,
 		PreemptedFor:  s.PreemptedFor,
 		Warning:       s.Warning,
@@ -74,6 +76,7 @@ func ParseStatus(text string) (Status, error) {
 		Message:      message.Restore(in.Message.String(), in.ClauseLengths.Message),
 		NextAction:   message.Restore(in.NextAction.String(), in.ClauseLengths.NextAction),
 		Advice:       message.Restore(in.Advice.String(), in.ClauseLengths.Advice),
+		Background:   in.Background,
 		PreemptedFor: in.PreemptedFor,
 		Warning:      in.Warning,
 		ETAIsRetry:   in.ETAIsRetry,

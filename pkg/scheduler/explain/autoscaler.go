@@ -6,21 +6,22 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// autoscalerText says for which pods the cluster's autoscaler is expected to add nodes, or that it has not done so.
-func (x *Explainer) autoscalerText(r *facts.Result) message.Text {
+// autoscalerCause says for which pods the cluster's autoscaler is expected to add nodes, or that it has not done so.
+func (x *Explainer) autoscalerCause(r *facts.Result) cause {
 	a, name := r.Autoscaler, x.Snapshot.Autoscaler.Name
 	if n := a.FaultyNode; n != nil {
-		return message.Format("%s sees room for it on %s, which capmgr does not use, because %s", name, message.Node(n.Name), n.UnusableReason)
+		return cause{text: message.Format("%s sees room for it on %s, which capmgr does not use, because %s",
+			name, message.Node(n.Name), n.UnusableReason)}
 	}
 	if a.TimedOut {
 		text := message.Format("%s did not add the nodes that it needs by %s", name, x.clock(a.Deadline))
 		if r.Nodes != nil {
-			return followedBy(text, x.NodesText(r))
+			return cause{text, x.NodesText(r).Capitalized()}
 		}
-		return text
+		return cause{text: text}
 	}
 	if r.Item.Unit != nil {
-		return message.Format("%s is expected to add a node for it", name)
+		return cause{text: message.Format("%s is expected to add a node for it", name)}
 	}
 	pods := podsText(r.Item.Gang.Gang, func(group string) int { return countOf(a.Unplaced, group) })
 	text := message.Format("%s is expected to add nodes for %s", name, pods)
@@ -28,9 +29,9 @@ func (x *Explainer) autoscalerText(r *facts.Result) message.Text {
 		text = message.Format("%s is expected to add a node for %s", name, pods)
 	}
 	if r.Purchase != nil || r.Progress != nil {
-		return text.Then("capmgr buys the nodes for its other pods")
+		return cause{text, message.Plain("capmgr buys the nodes for its other pods")}
 	}
-	return text
+	return cause{text: text}
 }
 
 // autoscalerSteps says when a wait for the autoscaler ends or begins again.

@@ -39,27 +39,25 @@ func spentText(l *limits.Exceeded) message.Text {
 	return message.Format("%s has spent its monthly budget of %s", payer(l.Queue), snapshot.Dollars(l.Allowed))
 }
 
-func overBudgetText(o *facts.OverBudget) message.Text {
+func overBudgetCause(o *facts.OverBudget) cause {
 	if o.Cost == 0 {
-		return spentText(o.Limit())
+		return cause{text: spentText(o.Limit())}
 	}
 	costs := message.Format("it would cost about %s in its declared runtime", roughly(o.Cost))
+	cheaper := message.Plain("With a shorter declared runtime or a smaller request, it would need less of the budget")
 	if !o.EndsWithMonth() {
-		return message.Format("%s, but the whole monthly budget of %s is %s", costs, payer(o.Queue), o.Allowed)
+		return cause{message.Format("%s, but the whole monthly budget of %s is %s", costs, payer(o.Queue), o.Allowed), cheaper}
 	}
 	text := message.Format("%s, but %s has only about %s left of its monthly budget of %s",
 		costs, payer(o.Queue), roughly(max(0, o.Allowed-o.Spent-o.Committed)), o.Allowed)
 	if o.Committed > 0 {
-		return text.Then("That amount excludes what other workloads need to finish")
+		return cause{text, message.Sentences(message.Plain("What is left excludes what other workloads need to finish"), cheaper)}
 	}
-	return text
+	return cause{text, cheaper}
 }
 
 func overBudgetSteps(o *facts.OverBudget) (action, advice message.Text) {
 	advice = raiseBudgetAdvice(o.Limit())
-	if o.Cost > 0 {
-		advice = message.Sentences(message.Plain("Declare a shorter runtime, or request less"), advice)
-	}
 	if o.EndsWithMonth() {
 		action = message.Format("It can start when the budget resets on %s", date(o.Resets))
 	}

@@ -3,6 +3,7 @@ package explain
 import (
 	"testing"
 
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -46,6 +47,7 @@ func TestStatusSaysWhyOneWayWasChosen(t *testing.T) {
 			waiting + ". New nodes alone are not enough, so other work is evicted when they are usable",
 		},
 	} {
-		checkWording(t, f.x.textsOf(f.Gang, &test.result).message, test.want)
+		texts := f.x.textsOf(f.Gang, &test.result)
+		checkWording(t, message.Sentences(texts.message, texts.background), test.want)
 	}
 }

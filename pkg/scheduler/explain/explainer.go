@@ -1,11 +1,11 @@
 // Package explain turns the facts of a decision into the sentences that users read. It decides nothing.
 //
 // A status has three parts: what is in the way, what happens next, and what the user can do. The first part starts in lower
-// case, because it follows the reason. Every status that changes is written to the API server, so the texts avoid numbers
-// that change all the time.
+// case, because it follows the reason. Whatever else is known is background, which users see on request. Every status that changes
+// is written to the API server, so the texts avoid numbers that change all the time.
 //
-// status.go assembles a status. causes.go words what is in the way, and next.go what happens next, including the gang's position in its
-// queue. The other files are named after the subject of their sentences.
+// status.go assembles a status, and parts.go decides where a sentence goes. causes.go words what is in the way, and next.go what happens
+// next, including the gang's position in its queue. The other files are named after the subject of their sentences.
 package explain
 
 import (
@@ -56,7 +56,7 @@ type Explainer struct {
 	borrowers       [snapshot.NumDimensions][]*queue.Queue
 	borrowerTexts   map[borrowerKey]message.Text
 	limitUsers      map[plan.ScalingLimit][]limits.User
-	limitTexts      map[limits.Exceeded]message.Text
+	limitTexts      map[limits.Exceeded]cause
 	raiseTexts      map[limits.Exceeded]message.Text
 	obstacleTexts   obstacleTexts
 	terminating     []*gang.Info // These gangs have terminating pods.
@@ -73,7 +73,7 @@ func New(d Decision) *Explainer {
 		places:        map[string][]*gang.Info{},
 		borrowerTexts: map[borrowerKey]message.Text{},
 		limitUsers:    map[plan.ScalingLimit][]limits.User{},
-		limitTexts:    map[limits.Exceeded]message.Text{},
+		limitTexts:    map[limits.Exceeded]cause{},
 		raiseTexts:    map[limits.Exceeded]message.Text{},
 		obstacleTexts: obstacleTexts{},
 		nodesTexts:    map[nodesKey]message.Text{},

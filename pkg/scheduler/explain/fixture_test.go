@@ -83,10 +83,14 @@ func (f *fixture) item(n int) *queue.Item {
 	return item
 }
 
-// status returns the reason and all sentences of the gang's status.
+// status returns the reason and all sentences of the gang's status. The background is in brackets.
 func (f *fixture) status() message.Text {
 	s := f.x.statusOf(f.Outcome, f.Info)
-	return message.Format("%s: %s", s.Reason, s.Paragraph())
+	text := message.Format("%s: %s", s.Reason, s.Paragraph())
+	if s.Background.IsZero() {
+		return text
+	}
+	return message.Format("%s [%s.]", text, s.Background)
 }
 
 // fixtureNames matches the names of the workloads, queues and nodes of a fixture.

@@ -24,7 +24,7 @@ func (x *Explainer) addUnusableGPUs(r *facts.Result, s *plan.Status) {
 	sets, _ := x.Nodes.Survey(pod, placement.Search{Gang: r.Item.Gang}) // After an error, there is nothing to add.
 	for k := range sets {
 		if set := &sets[k]; !set.Fits && set.FreeGPUs >= pod.Request.MilliGPU {
-			s.Message = s.Message.Then("It cannot use the free GPUs of %s: %s", otherNode(set.Nearest), nodeObstacleText(set))
+			remark(s, "It cannot use the free GPUs of %s: %s", otherNode(set.Nearest), nodeObstacleText(set))
 			return
 		}
 	}
@@ -46,8 +46,7 @@ func (x *Explainer) addFragmentation(r *facts.Result, s *plan.Status) {
 	if lacksOtherThings || nearest.Kind != placement.Full || nearest.Most < 1000 || x.Nodes.GPUsFreeSoon < needs {
 		return
 	}
-	s.Message = s.Message.Then("The cluster has %s free, but they are spread over several nodes", roughGPUs(x.Nodes.GPUsFreeSoon))
-	s.Advice = message.Sentences(message.Plain("Smaller pods may start sooner"), s.Advice)
+	remark(s, "The cluster has %s free, but they are spread over several nodes. Smaller pods may start sooner", roughGPUs(x.Nodes.GPUsFreeSoon))
 }
 
 // roughGPUs prints a large number of GPUs only by its magnitude, so that a status does not change with every pod that ends.

@@ -18,16 +18,16 @@ func (x *Explainer) addHealth(g *gang.Info, s *plan.Status) {
 	switch f := g.Failure; {
 	case f != nil && s.Reason != plan.Preempted:
 		warn(s, plan.PodsFailing, failureText(g))
-		s.Advice = message.Sentences(plan.InspectionAdvice(g.Namespace, &f.PodError), s.Advice)
+		advise(s, plan.InspectionAdvice(g.Namespace, &f.PodError))
 		if g.Health == snapshot.Failing {
-			s.NextAction = message.Sentences(x.afterFailureText(g), s.NextAction)
+			addNext(s, x.afterFailureText(g))
 		}
 	case f == nil && g.FailedStarts != nil && g.Health != snapshot.Running:
-		s.Message = s.Message.Then("In its last attempt, %s", g.FailedStarts.Last.Text(g.Namespace, "failed"))
+		caution(s, "In its last attempt, %s", g.FailedStarts.Last.Text(g.Namespace, "failed"))
 		if s.Reason == plan.BackingOff && g.StartFailure.Action == snapshot.RunContainers {
 			s.ETA, s.ETAIsRetry = g.StartBackoffUntil, true
 		} else if s.Pending() && g.KeepsFailing() {
-			addNext(s, message.Plain("It preempts nothing until it is changed"))
+			remark(s, "It preempts nothing until it is changed")
 		}
 	}
 	if g.Delay != nil && g.Failure == nil && s.Reason == plan.Running {

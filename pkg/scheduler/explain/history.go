@@ -15,14 +15,14 @@ import (
 func addRecentPreemptions(g *gang.Info, s *plan.Status) {
 	switch p := g.LostPods; {
 	case p.Pods == 1:
-		s.Message = s.Message.Then("One of its pods was preempted for %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
+		remark(s, "One of its pods was preempted for %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	case p.Pods > mostPods(g): // Some pods were preempted again after they had been replaced.
-		s.Message = s.Message.Then("It lost pods to %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
+		remark(s, "It lost pods to %s at %s%s", otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	case p.Pods > 1:
-		s.Message = s.Message.Then("%d of its pods were preempted for %s at %s%s", p.Pods, otherSideText(p), clock(p.At), groundClauses[p.Ground])
+		remark(s, "%d of its pods were preempted for %s at %s%s", p.Pods, otherSideText(p), clock(p.At), groundClauses[p.Ground])
 	}
 	if p := g.Preempted; p.Other != "" {
-		s.Message = s.Message.Then("At %s, %s had to make room for it", clock(p.At), otherSideText(p))
+		remark(s, "At %s, %s had to make room for it", clock(p.At), otherSideText(p))
 	}
 }
 
@@ -76,8 +76,8 @@ func (x *Explainer) addBorrowing(o *facts.Outcome, s *plan.Status) {
 	}
 	switch {
 	case gpus > 0 && quota == 0:
-		s.Message = s.Message.Then("Its queue has no guaranteed GPUs, so other queues may preempt it")
+		caution(s, "Its queue has no guaranteed GPUs, so other queues may preempt it")
 	case gpus > 0 && gpus*10 >= quota:
-		s.Message = s.Message.Then("Its queue is over its quota of %s, so other queues may preempt it", snapshot.GPU.Format(quota))
+		caution(s, "Its queue is over its quota of %s, so other queues may preempt it", snapshot.GPU.Format(quota))
 	}
 }

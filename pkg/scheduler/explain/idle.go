@@ -21,10 +21,7 @@ const (
 	BlocksDrain  = "BlocksDrain"
 )
 
-// warn adds a warning to a status. The event has all warnings, and the reason of the last one.
-func warn(s *plan.Status, reason string, warning message.Text) {
-	s.Message, s.Warning, s.WarningReason = followedBy(s.Message, warning), followedBy(s.Warning, warning), reason
-}
+var stopAdvice = message.Plain("Stop it if you no longer need it")
 
 // addIdlePolicy warns the owner of a running gang of what the policy of its queue is about to do.
 func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
@@ -34,7 +31,7 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	case !now.Before(until.Add(-snapshot.ReclaimNotice)):
 		warn(s, MaxRuntime, maxRuntimeText(g, policy, until))
 	case !g.MayRunUntil.IsZero() && x.NotReadmitted[g.ID] == nil: // The user who has moved the gang may not know the new queue's policy.
-		s.Message = followedBy(s.Message, maxRuntimeText(g, policy, until))
+		caution(s, "%s", maxRuntimeText(g, policy, until))
 	}
 	idle := g.Idleness()
 	hasPassed := func(at time.Time) bool { return !at.IsZero() && !now.Before(at) }
@@ -42,12 +39,12 @@ func (x *Explainer) addIdlePolicy(g *gang.Info, s *plan.Status) {
 	case hasPassed(policy.ReportAt(idle)):
 		warn(s, IdleGPUs, followedBy(idleSinceText(g, idle), reclaimText(g, policy, idle)))
 		if g.End == nil { // The status of a finished gang already has such advice.
-			s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
+			advise(s, stopAdvice)
 		}
 	case hasPassed(g.SuspensionPreventedAt()):
 		since := g.SuspensionPreventedAt().Add(-2 * g.Ray.IdleTimeout)
 		warn(s, IdleGPUs, message.Format("it has held GPUs without any Ray work for them since %s", date(since)))
-		s.Advice = message.Sentences(s.Advice, message.Plain("Stop it if you no longer need it"))
+		advise(s, stopAdvice)
 	case len(g.Elastic) > 0 && workers.StaysIdle(g.Gang, policy, now):
 		s.Message = s.Message.Then("It gets its other workers when Ray has work for them")
 	}

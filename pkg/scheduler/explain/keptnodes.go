@@ -6,10 +6,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling"
 )
 
-// keepingNodes adds to a text that empty nodes are billed while their gang waits for the next attempt to buy the others.
-func keepingNodes(text message.Text, u *scaling.Unavailable) message.Text {
+// keptNodesText says that empty nodes are billed while their gang waits for the next attempt to buy the others.
+func keptNodesText(u *scaling.Unavailable) message.Text {
 	if u.KeptNodes == 0 {
-		return text
+		return message.Text{}
 	}
-	return text.Then("capmgr keeps %s for the next attempt, until %s at the latest", plan.Count(u.KeptNodes, "empty node"), clock(u.KeptUntil))
+	return message.Format("capmgr keeps %s for the next attempt, until %s at the latest", plan.Count(u.KeptNodes, "empty node"), clock(u.KeptUntil))
 }

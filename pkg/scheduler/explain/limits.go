@@ -79,22 +79,22 @@ func queueAllowanceText(l *queue.Exceeded) message.Text {
 	return message.Format("%s is limited to %s", whose, amountText(plan.FactLimit, l.Queue.Name, l.Resource, l.Allowed))
 }
 
-// exceededLimitText describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the
+// exceededLimitCause describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the
 // time for a waiting gang, but not for spare capacity.
-func (x *Explainer) exceededLimitText(r *facts.Result) message.Text {
+func (x *Explainer) exceededLimitCause(r *facts.Result) cause {
 	l := r.Unavailable.Limit
 	if r.Item == nil {
-		return purchaseLimitText(l, message.Text{})
+		return cause{text: purchaseLimitText(l)}
 	}
-	text, isKnown := x.limitTexts[*l]
+	c, isKnown := x.limitTexts[*l]
 	if !isKnown { // In a full cluster, the first gangs of all queues wait for the same limit.
-		text = purchaseLimitText(l, x.purchaseUsersText(l))
-		x.limitTexts[*l] = text
+		c = cause{purchaseLimitText(l), x.purchaseUsersText(l)}
+		x.limitTexts[*l] = c
 	}
 	if l.Queue != "" && r.Unavailable.WaitsForRoom() && x.isSurge(r.Item.Gang) {
-		return text.Then("The rolling update waits for itself, unless maxSurge: 0 and maxUnavailable: 1 let it stop an old replica first")
+		c.text = c.text.Then("The rolling update waits for itself, unless maxSurge: 0 and maxUnavailable: 1 let it stop an old replica first")
 	}
-	return text
+	return c
 }
 
 // isSurge reports whether a gang is a replica of a Deployment of which an earlier version still runs.
@@ -114,8 +114,8 @@ func (x *Explainer) raiseAdvice(l *limits.Exceeded) message.Text {
 	return text
 }
 
-// purchaseLimitText says how many nodes are needed, which limit on purchases is in the way, and who uses it.
-func purchaseLimitText(l *limits.Exceeded, users message.Text) message.Text {
+// purchaseLimitText says how many nodes are needed, and which limit on purchases is in the way.
+func purchaseLimitText(l *limits.Exceeded) message.Text {
 	more, used := moreNodesText(l), ""
 	switch {
 	case l.Kind == limits.NotConfigured:
@@ -141,7 +141,7 @@ func purchaseLimitText(l *limits.Exceeded, users message.Text) message.Text {
 		used = " and already uses " + l.Kind.Unit().Format(l.Used)
 	}
 	text := message.Format("it needs %s%s, but %s%s", more, otherNodesText(l), allowanceText(l), used)
-	return message.Sentences(withLimitFacts(l, text), users)
+	return withLimitFacts(l, text)
 }
 
 // otherNodesText counts the nodes that the gang also needs from other node groups. It is empty if they make no difference.
@@ -208,9 +208,9 @@ func takeoverText(r *facts.Result) message.Text {
 		return message.Text{}
 	}
 	if r.Reason != plan.PurchasesDisabled {
-		return message.Plain("the scaling settings of its queue also keep it off the free capacity of existing nodes")
+		return message.Plain("The scaling settings of its queue also keep it off the free capacity of existing nodes")
 	}
-	return message.Plain("starting on an empty node counts like buying it, because the GPU quota of its queue does not cover these pods")
+	return message.Plain("Starting on an empty node counts like buying it, because the GPU quota of its queue does not cover these pods")
 }
 
 // exceedsAlone reports whether no node group would provide the missing nodes even if all other workloads ended.

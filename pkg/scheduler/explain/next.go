@@ -106,6 +106,9 @@ func waitingForNodesSteps(r *facts.Result) (action, advice string) {
 		advice = "Check that Cluster Autoscaler runs and processes ProvisioningRequests. " +
 			"The status of the CapacityRequest has the details"
 	}
+	if r.Progress != nil && r.Progress.Requested == 1 {
+		return "It starts when the node is usable", advice
+	}
 	return "It starts when the nodes are usable", advice
 }
 
@@ -159,7 +162,7 @@ func noNodeFitsSteps(r *facts.Result) (action, advice string) {
 	case placement.Unusable:
 		return "It starts when the nodes can be used again", "Check the nodes with kubectl describe node"
 	}
-	return "It starts when enough other workloads end", "Add nodes, or configure a node group"
+	return "It starts when enough other workloads end", "An administrator can add nodes, or configure a node group"
 }
 
 // maxPlaces is how many waiting gangs of a queue are told their place. Without this limit, every start would change the
@@ -273,7 +276,11 @@ func (x *Explainer) addEstimate(o *facts.Outcome, g *gang.Info, place int, s *pl
 		if place > 1 || text.IsZero() {
 			text = plan.UnknownEndOf(snapshot.Mention(e.UnknownEnd), message.Text{})
 		}
-		s.NextAction = followedBy(s.NextAction, text)
+		if place > 1 { // It waits for the gangs before it.
+			addBackground(s, text)
+		} else {
+			s.NextAction = followedBy(s.NextAction, text)
+		}
 		return true
 	}
 	return false
@@ -346,7 +353,7 @@ func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 		s.NextAction = message.Format("Capacity on %s is reserved for it. It starts when %s", nodes, plan.EndOf(o.StartsAfter.Gang))
 		s.ETA = r.Start
 	} else {
-		addNext(s, message.Format("Capacity on %s is reserved for it", nodes))
+		remark(s, "Capacity on %s is reserved for it", nodes)
 	}
 }
 

@@ -16,12 +16,16 @@ import (
 func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.Status) {
 	now := x.Snapshot.Now
 	retry, ownDelay := g.VictimsEvictedAt.Add(preempt.RetryPause), g.WaitingSince().Add(g.PreemptionDelay)
+	say := addNext
+	if r.Holds { // It starts without preempting anything.
+		say = addBackground
+	}
 	switch o := x.Outcomes[g]; {
 	case o != nil && o.AwaitsRoom && !r.Holds:
 		s.NextAction, s.Advice = plainSteps("capmgr buys its nodes when the nodes that were emptied for it have been terminated", "")
 	case g.NeverPreempts:
 	case !g.MayPreempt:
-		addNext(s, message.Plain("It preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
+		say(s, message.Plain("It preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
 	case now.Before(retry) && r.Holds: // The last attempt has made the room that it was meant to make.
 	case now.Before(retry):
 		if r.Reason == plan.NoNodeFits { // Neither more nodes nor the end of other work may be needed.
@@ -29,10 +33,10 @@ func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.St
 		}
 		addNext(s, message.Format("It may preempt again at %s, because its last attempt has not made room for it", x.clock(retry)))
 	case g.PreemptionDelay > 0 && now.Before(ownDelay):
-		addNext(s, message.Format("It preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(ownDelay)))
+		say(s, message.Format("It preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(ownDelay)))
 	case r.Reason == plan.WaitingForNodes && len(x.Victims.ByGang) > 0:
 		if until := x.endOfQueueDelay(g, r); now.Before(until) {
-			addNext(s, message.Format("It preempts nothing before %s (preemptionDelay of its queue)", x.clock(until)))
+			say(s, message.Format("It preempts nothing before %s (preemptionDelay of its queue)", x.clock(until)))
 		}
 	}
 }

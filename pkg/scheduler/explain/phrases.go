@@ -18,7 +18,7 @@ type queuePhrases struct {
 	overShare [snapshot.NumDimensions]message.Text
 
 	places               [maxPlaces + 2]pair
-	borrower, withOthers pair
+	borrower, withRights pair
 }
 
 // pair remembers the last two texts that were joined.

@@ -27,9 +27,10 @@ func (x *Explainer) busyNodeTexts(r *facts.Result) *resultTexts {
 	if user == nil {
 		return nil
 	}
-	text := followedBy(x.NodesText(r), x.Text(r))
+	others, noGroup := x.othersOf(r), x.Text(r).Capitalized()
 	return &resultTexts{
-		reason: plan.NoNodeFits, message: text, withOthers: message.Sentences(text, x.othersText(r)),
+		reason: plan.NoNodeFits, message: message.Sentences(x.NodesText(r), others.text),
+		background: noGroup, withRights: message.Sentences(noGroup, others.background),
 		nextAction: message.Format("It starts when enough other workloads end, such as %s", user.Ref().Mention()),
 		advice:     message.Plain("To start it sooner, ask an administrator for a suitable node group"),
 	}
@@ -64,7 +65,7 @@ func brokenGroupTexts(r *facts.Result) *resultTexts {
 	}
 	text := message.Format("node group %s cannot launch nodes from %s", g.Name, g.ProviderLimits[k].Name)
 	return &resultTexts{
-		reason: plan.CapacityUnavailable, needsAction: true, message: text, withOthers: text,
+		reason: plan.CapacityUnavailable, needsAction: true, message: text,
 		nextAction: message.Plain("It starts when capacity is free or the node group can launch nodes again"),
 		advice:     message.Plain("Ask an administrator to run capmgr doctor, and to correct the node group"),
 	}

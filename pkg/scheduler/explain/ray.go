@@ -11,42 +11,51 @@ import (
 
 // This file says what the program in a running Ray cluster waits for, and whether the cluster is idle.
 
-// addRayWork says which work waits in a Ray cluster, and why its worker groups do not grow for it.
-func (x *Explainer) addRayWork(o *facts.Outcome, s *plan.Status) {
-	if status := o.Ray.Status; status != nil && status.Fresh {
-		if status.PendingDemand != "" {
-			s.Message = s.Message.Then("Ray work is waiting for resources%s", quote(o.Info, status.PendingDemand))
-		}
-		if status.InfeasibleDemand != "" {
-			s.Message = s.Message.Then("Some Ray work fits no worker group, even at maxReplicas%s", quote(o.Info, status.InfeasibleDemand))
-			s.Advice = message.Plain("Change what that work requests, or the worker groups")
-		}
-	}
+// rayShortfalls says why the worker groups of a Ray cluster do not grow, and which work waits in it. The most telling reason is first.
+func (x *Explainer) rayShortfalls(o *facts.Outcome) (all []shortfall) {
 	if o.Next == nil {
 		for _, c := range o.Capped {
-			s.Message = s.Message.Then("Ray's autoscaler wants %s of group %s, but may have only %d: %s",
+			var f shortfall
+			f.text = message.Format("Ray's autoscaler wants %s of group %s, but may have only %d: %s",
 				plan.Count(c.Wanted, "replica"), c.WorkerGroup, c.Granted, c.Why)
-			if s.Advice.IsZero() {
-				_, s.Advice = x.nextSteps(o.Gang, c.Result)
-			}
+			_, f.advice = x.nextSteps(o.Gang, c.Result)
+			all = append(all, f)
 		}
 	}
 	for k := range o.Groups {
-		x.addOpportunisticWait(o, &o.Groups[k], s)
+		if f := x.opportunisticShortfall(o, &o.Groups[k]); !f.text.IsZero() {
+			all = append(all, f)
+		}
+	}
+	if status := o.Ray.Status; status != nil && status.Fresh && status.PendingDemand != "" {
+		all = append(all, shortfall{cause: cause{text: message.Format("Ray work is waiting for resources%s", quote(o.Info, status.PendingDemand))}})
+	}
+	return all
+}
+
+// addInfeasibleWork tells of Ray work that would wait for ever.
+func addInfeasibleWork(o *facts.Outcome, s *plan.Status) {
+	if status := o.Ray.Status; status != nil && status.Fresh && status.InfeasibleDemand != "" {
+		caution(s, "Some Ray work fits no worker group, even at maxReplicas%s", quote(o.Info, status.InfeasibleDemand))
+		advise(s, message.Plain("Change what that work requests, or the worker groups"))
 	}
 }
 
-// addOpportunisticWait says why a group does not get the further replicas for which its program has a use. Their pods are
-// not created before there is capacity, so no waiting pod tells of them.
-func (x *Explainer) addOpportunisticWait(o *facts.Outcome, grp *snapshot.Subgroup, s *plan.Status) {
+// opportunisticShortfall says why a group does not get the further replicas for which its program has a use. Their pods are
+// not created before there is capacity, so no waiting pod tells of them. It is empty if the group has no use for more.
+func (x *Explainer) opportunisticShortfall(o *facts.Outcome, grp *snapshot.Subgroup) shortfall {
 	r := o.Waits[grp.Name]
 	if r == nil || r.Item == nil || !r.Item.Unit.Opportunistic || r.Item.Unit.Exists() || grp.Workers.RayDemand == nil {
-		return
+		return shortfall{}
 	}
-	s.Message = s.Message.Then("Its program has a use for %d replicas of group %s, but gets only %d: %s",
-		gang.MostReplicas(o.Gang, grp), grp.Name, r.Item.Unit.First, x.Text(r))
-	s.NextAction = message.Plain("It grows when capacity is free")
-	s.Advice = message.Plain("To let it buy nodes or preempt other work, raise replicas")
+	c := x.causeOf(r)
+	c.text = message.Format("Its program has a use for %d replicas of group %s, but gets only %d: %s",
+		gang.MostReplicas(o.Gang, grp), grp.Name, r.Item.Unit.First, c.text)
+	return shortfall{
+		cause:      c,
+		nextAction: message.Plain("It grows when capacity is free"),
+		advice:     message.Plain("To let it buy nodes or preempt other work, raise replicas"),
+	}
 }
 
 // CeilingText says what stops a worker group after further replicas that were only tried out. Unlike Text, it does not say
@@ -83,16 +92,16 @@ func addIdleness(g *snapshot.Gang, s *plan.Status) {
 		return
 	}
 	if g.HasDeadHead() {
-		s.Message = s.Message.Then("It counts as idle, because its head keeps crashing and its GPUs are unused")
+		caution(s, "It counts as idle, because its head keeps crashing and its GPUs are unused")
 		s.NextAction = message.Format("It is suspended after %s without work", 2*g.Ray.IdleTimeout)
 		return
 	}
 	since, use := g.RayWorkersIdleSince()
 	if use != snapshot.RayUnused {
-		s.Message = s.Message.Then("It is not idle, because %s", rayUseTexts[use])
+		remark(s, "It is not idle, because %s", rayUseTexts[use])
 		return
 	}
-	s.Message = s.Message.Then("Its workers have been idle since %s", clock(since))
+	caution(s, "Its workers have been idle since %s", clock(since))
 	if g.Ray.ReplicasOwner == snapshot.ReplicasOwnerCapmgr {
 		s.NextAction = message.Format("It is scaled down to its minimum after %s without work", g.Ray.IdleTimeout)
 	}

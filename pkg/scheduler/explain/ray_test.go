@@ -49,19 +49,19 @@ func TestIdleRayCluster(t *testing.T) {
 		"Its workers have been idle since 11:50 UTC. It is suspended after 1h without work.": func(f *fixture, _, _ *snapshot.Pod) {
 			f.Ray.ReplicasOwner = snapshot.ReplicasOwnerRay
 		},
-		"It is not idle, because its workers are in use.": func(_ *fixture, _, worker *snapshot.Pod) {
+		"[It is not idle, because its workers are in use.]": func(_ *fixture, _, worker *snapshot.Pod) {
 			worker.RayNode.IdleSince = time.Time{}
 		},
 		"Its workers have been idle since 11:50 UTC. It is not suspended while capmgr cannot get the list of its Ray jobs. " +
 			"Run \"ray list jobs\" to see its drivers.": func(f *fixture, _, _ *snapshot.Pod) {
 			f.Ray.ReplicasOwner, f.Ray.Status.Drivers = snapshot.ReplicasOwnerRay, snapshot.UseUnknown
 		},
-		"It is not idle, because Ray work is waiting.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status.HasPendingDemand = true },
-		"It is not idle, because a program has asked for workers with request_resources.": func(f *fixture, head, _ *snapshot.Pod) {
+		"[It is not idle, because Ray work is waiting.]": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status.HasPendingDemand = true },
+		"[It is not idle, because a program has asked for workers with request_resources.]": func(f *fixture, head, _ *snapshot.Pod) {
 			head.RayNode.IdleSince, f.Ray.Status.RequestsResources = time.Time{}, true
 		},
-		"It is not idle, because capmgr has no recent report from its head.": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status = nil },
-		"It is not idle, because its head does not report on all of its pods.": func(_ *fixture, _, worker *snapshot.Pod) {
+		"[It is not idle, because capmgr has no recent report from its head.]": func(f *fixture, _, _ *snapshot.Pod) { f.Ray.Status = nil },
+		"[It is not idle, because its head does not report on all of its pods.]": func(_ *fixture, _, worker *snapshot.Pod) {
 			worker.RayNode = nil
 		},
 	} {
@@ -78,7 +78,7 @@ func TestDriverRequestsResources(t *testing.T) {
 	f.Ray.IdleTimeout, f.Ray.Cluster.UID = 30*time.Minute, "rc"
 	f.Ray.Status.Drivers, f.Ray.Status.RequestsResources = snapshot.InUse, true
 	checkWording(t, f.status(),
-		"Running: its 2 pods are scheduled. It is not idle, because a program has asked for workers with request_resources.")
+		"Running: its 2 pods are scheduled. [It is not idle, because a program has asked for workers with request_resources.]")
 
 	head.GPUsUnusedSince, worker.GPUsUnusedSince = noon, noon
 	if idle := f.Idleness(); idle.Since.IsZero() || idle.Confirmed {

@@ -29,7 +29,7 @@ func TestSaysWhenTheManifestDecides(t *testing.T) {
 			Members: []*snapshot.Pod{{Group: "gpu", Node: "node"}},
 		})
 		status := plan.Status{Reason: plan.Running}
-		addRisks(&facts.Outcome{Info: g}, g, &status)
+		(&Explainer{}).addRisks(&facts.Outcome{Info: g}, g, &status)
 		if got := status.Message.String(); strings.Contains(got, "survives the loss") != tt.want {
 			t.Errorf("%s: the message is %q", name, got)
 		}

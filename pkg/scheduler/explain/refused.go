@@ -14,7 +14,7 @@ import (
 func (x *Explainer) addRefusal(g *gang.Info, r *facts.Result, s *plan.Status) {
 	if r.Awaited != nil {
 		if refusal := x.Snapshot.RefusalOf(r.Awaited.Gang); refusal != nil {
-			s.Message = s.Message.Then("When that workload last had its turn, %s", x.refusedNodesText(refusal))
+			remark(s, "When %s last had its turn, %s", r.Awaited.Ref().Mention(), x.refusedNodesText(refusal))
 		}
 		return
 	}

@@ -90,9 +90,9 @@ func (x *Explainer) addNodeGroups(g *gang.Info, r *facts.Result, s *plan.Status)
 	}
 	switch groups := x.groupsOfRequests()[g.ID]; {
 	case len(groups) == 1:
-		s.Message = s.Message.Then("The purchase is from node group %s", groups[0])
+		remark(s, "The purchase is from node group %s", groups[0])
 	case len(groups) > 1:
-		s.Message = s.Message.Then("The purchase is from the node groups %s", strings.Join(groups, ", "))
+		remark(s, "The purchase is from the node groups %s", strings.Join(groups, ", "))
 	}
 }
 

@@ -16,22 +16,27 @@ import (
 
 // This file says why a gang cannot preempt the workloads that are in its way. Package preempt has the rules.
 
-// othersText is a sentence that names a workload which uses what a gang lacks, and says what protects it. It is empty if no
-// protection is known.
-func (x *Explainer) othersText(r *facts.Result) message.Text {
+// othersOf names a workload that uses what a gang lacks, and says what protects it. That is a part of the cause if the gang has a
+// right to the capacity, and background if it never had one. It is empty if no protection is known.
+func (x *Explainer) othersOf(r *facts.Result) cause {
 	if r.Protected != nil {
-		return x.protectedText(r.Protected)
+		return cause{text: x.protectedText(r.Protected)}
 	}
 	if r.Nodes == nil || len(r.Nodes.Obstacles) == 0 || r.Item == nil {
-		return message.Text{}
+		return cause{}
 	}
 	full := &r.Nodes.Obstacles[0]
 	if full.Kind != placement.Full || full.Resource == snapshot.NumDimensions {
-		return message.Text{}
+		return cause{}
 	}
 	if text := x.overdueText(full); !text.IsZero() {
-		return text
+		return cause{text: text}
 	}
+	return cause{background: x.noRightText(r, full)}
+}
+
+// noRightText says which quota or priority keeps a gang from preempting the work on full nodes.
+func (x *Explainer) noRightText(r *facts.Result, full *placement.Obstacle) message.Text {
 	if g := r.Item.Gang; g.LacksQuota {
 		if g.PodsHavePriority {
 			return message.Plain("It cannot preempt workloads of other queues, because its queue has no quota")

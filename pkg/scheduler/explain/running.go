@@ -37,25 +37,35 @@ func (x *Explainer) runningStatus(o *facts.Outcome, s *plan.Status) {
 	if waiting > 0 && o.Next == nil {
 		addMissingWorkers(o, s)
 	}
-	x.addRayWork(o, s)
 	s.Obstacle.ToGrowth = o.ObstacleToGrowth(x.exceedsAlone)
 	if o.AwaitedVolumes != "" {
 		s.Message = s.Message.Then("Some pods are not bound yet: %s", o.AwaitedVolumes)
 	}
+	var shortfalls []shortfall
 	if o.Next != nil && waiting > o.PlannedPods {
-		why := x.Text(o.Next)
-		if o.Next.WaitsForCapacity() {
-			why = message.Sentences(why, x.othersText(o.Next))
-		}
-		s.Message = s.Message.Then("The next pod waits (%s): %s", o.Next.Reason, why)
-		s.NextAction, s.Advice = x.nextSteps(o.Gang, o.Next)
+		shortfalls = append(shortfalls, x.nextPodShortfall(o))
 		s.ETA, s.ETAIsRetry = o.Next.ETA, o.Next.AwaitsRetry()
 	}
+	addShortfalls(s, append(shortfalls, x.rayShortfalls(o)...))
+	addInfeasibleWork(o, s)
 	x.addUpgradeOfRunning(o, s)
 	addIdleness(o.Gang, s)
 	x.addRemarks(o, s)
 	addRecentPreemptions(o.Info, s)
 	x.addBorrowing(o, s)
+}
+
+// nextPodShortfall says what the first of a running gang's waiting pods waits for.
+func (x *Explainer) nextPodShortfall(o *facts.Outcome) shortfall {
+	f := shortfall{cause: x.causeOf(o.Next)}
+	if o.Next.WaitsForCapacity() {
+		others := x.othersOf(o.Next)
+		f.background = message.Sentences(others.text, f.background, others.background)
+	}
+	f.text = message.Format("The next pod waits (%s): %s", o.Next.Reason, f.text)
+	f.nextAction, f.advice = x.nextSteps(o.Gang, o.Next)
+	f.nextAction = f.nextAction.ReplaceStart("It starts ", "The next pod starts ") // The gang itself has started already.
+	return f
 }
 
 func isExpected(p *snapshot.Pod) bool { return p.Expected }
@@ -100,22 +110,22 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 		s.Message = s.Message.Then("Other pods have scheduling gates: %s", strings.Join(o.SchedulingGates, ", "))
 	}
 	if !o.Ray.FieldConflictUntil.IsZero() {
-		s.Message = s.Message.Then("Another client, %s, overwrites the field %s of its worker groups",
+		caution(s, "Another client, %s, overwrites the field %s of its worker groups",
 			o.Ray.FieldConflictManager, o.Ray.FieldConflictField)
 		s.NextAction = message.Format("capmgr does not resize them until %s", clock(o.Ray.FieldConflictUntil))
 		s.Advice = message.Plain(`Let only one of the two own the field, as "GitOps" in the capmgr documentation describes`)
 	}
 	if slices.ContainsFunc(o.Members, func(p *snapshot.Pod) bool { return p.Sharing.Count > 0 }) {
-		s.Message = s.Message.Then("It uses parts of GPUs, and nothing keeps it from using more of their memory")
+		remark(s, "It uses parts of GPUs, and nothing keeps it from using more of their memory")
 	}
 	if o.Ray.Status != nil && o.Ray.Status.Obstacle != "" {
-		s.Message = s.Message.Then("capmgr can neither see its demand nor drain its workers: %s", o.Ray.Status.Obstacle)
+		caution(s, "capmgr can neither see its demand nor drain its workers: %s", o.Ray.Status.Obstacle)
 	}
 	if len(x.UnhealthyNodes) > 0 {
 		x.warnOfGPUs(o.Info, s)
 	}
 	if o.Ray.UnmanagedPods > 0 {
-		s.Message = followedBy(s.Message, unmanagedText(o.Ray.UnmanagedPods))
+		caution(s, "%s", unmanagedText(o.Ray.UnmanagedPods))
 		s.Advice = unmanagedAdvice
 	}
 }
@@ -123,18 +133,18 @@ func (x *Explainer) addRemarks(o *facts.Outcome, s *plan.Status) {
 // addQueueProblem says that a running gang does not have the queue or the priority that its labels ask for.
 func (x *Explainer) addQueueProblem(g *gang.Info, s *plan.Status) {
 	if r := x.NotReadmitted[g.ID]; r != nil && g.LacksQuota && r.Reason == plan.NonPreemptibleOverQuota {
-		s.Message = s.Message.Then("It stays preemptible: %s", x.readmissionText(r))
+		caution(s, "It stays preemptible: %s", x.readmissionText(r))
 	} else if r != nil {
-		s.Message = s.Message.Then("Its label changes have not taken effect: %s", x.readmissionText(r))
+		caution(s, "Its label changes have not taken effect: %s", x.readmissionText(r))
 	}
 	if g.LosesScheduler {
 		s.Obstacle.ToRecovery, s.Advice = plan.UnmanagedPods, health.ScheduleNamespaceAdvice(g.Namespace)
-		s.Message = s.Message.Then("It cannot count on getting a lost pod back, because capmgr no longer schedules Ray pods in its namespace")
+		caution(s, "It cannot count on getting a lost pod back, because capmgr no longer schedules Ray pods in its namespace")
 	} else if r := facts.RefusalIfNew(x.Snapshot, x.Queues, g); r != nil && len(g.Running) > 0 {
 		x.addRefusalOfRunning(g, r, s)
 	}
 	if since, missing := x.Snapshot.MissingQueues[g.Queue]; missing {
-		s.NextAction = message.Plain("Other queues may preempt it from " + x.clock(since.Add(preempt.MissingQueueGrace)) + " on")
+		s.NextAction = message.Plain("After " + x.clock(since.Add(preempt.MissingQueueGrace)) + ", other queues may preempt it")
 	}
 }
 
@@ -172,8 +182,8 @@ func (x *Explainer) addRefusalOfRunning(g *gang.Info, r *facts.Result, s *plan.S
 	*obstacle = r.Reason
 	_, s.Advice = x.nextSteps(g.Gang, r)
 	if s.Obstacle.ToGrowth == r.Reason {
-		s.Message = s.Message.Then("For the same reason, it %s", effect)
+		caution(s, "For the same reason, it %s", effect)
 	} else {
-		s.Message = s.Message.Then("It %s, because %s", effect, x.Text(r))
+		caution(s, "It %s, because %s", effect, x.Text(r))
 	}
 }

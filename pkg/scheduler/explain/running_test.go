@@ -30,7 +30,7 @@ func TestRunningStatus(t *testing.T) {
 				f.Next = &facts.Result{Reason: plan.WaitingForNodes, Progress: &scaling.Progress{Requested: 1}}
 			},
 			"Running: 1 of 3 pods run, and the minimum is 1. The next pod waits (WaitingForNodes): " +
-				"its node is not usable yet. It starts when the nodes are usable.",
+				"its node is not usable yet. The next pod starts when the node is usable.",
 		},
 		{
 			func(f *fixture) {
@@ -65,7 +65,7 @@ func TestRunningStatus(t *testing.T) {
 		},
 		{
 			func(f *fixture) { f.Running[0].Sharing.Count = 1 },
-			"Running: its pod is scheduled. It uses parts of GPUs, and nothing keeps it from using more of their memory.",
+			"Running: its pod is scheduled. [It uses parts of GPUs, and nothing keeps it from using more of their memory.]",
 		},
 		{makeGPUUnhealthy, "Running: its pod is scheduled. Its node gpu-1 has an unhealthy GPU: GPU-0 (XID 79)."},
 		{

@@ -30,16 +30,16 @@ func addSafetyNet(g *gang.Info, s *plan.Status) {
 	hasNoNet := !net.IsUsed && !g.AllowsGuesses()
 	switch workers := workersForStart(g); {
 	case hasNoNet && workers != "":
-		s.Message = s.Message.Then("It starts only with %s, and stays off Spot nodes if it can, "+
+		remark(s, "It starts only with %s, and stays off Spot nodes if it can, "+
 			"because capmgr cannot run it again after a failure%s", workers, quote(g, net.Obstacle))
 	case hasNoNet:
-		s.Message = s.Message.Then("It loses no single workers, and stays off Spot nodes if it can, "+
+		remark(s, "It loses no single workers, and stays off Spot nodes if it can, "+
 			"because capmgr cannot run it again after a failure%s", quote(g, net.Obstacle))
 	case workers == "":
 	case net.IsUsed:
-		s.Message = s.Message.Then("It now starts only with %s", workers)
+		remark(s, "It now starts only with %s", workers)
 	default:
-		s.Message = s.Message.Then("It starts only with %s, because KubeRay never retries a job that misses its deadline", workers)
+		remark(s, "It starts only with %s, because KubeRay never retries a job that misses its deadline", workers)
 	}
 }
 

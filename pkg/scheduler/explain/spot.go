@@ -42,10 +42,10 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 	}
 	if len(clauses) > 0 {
 		slices.Sort(clauses)
-		s.Message = s.Message.Then("It gets %s", joinClauses(slices.Compact(clauses)))
+		remark(s, "It gets %s", joinClauses(slices.Compact(clauses)))
 	}
 	if remedy != "" {
-		s.Message = s.Message.Then("To let it have Spot nodes, %s", remedy)
+		remark(s, "To let it have Spot nodes, %s", remedy)
 	}
 }
 

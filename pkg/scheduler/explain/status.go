@@ -23,10 +23,10 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 		x.addBlockedDrain(o, &s)
 		x.addIdlePolicy(g, &s)
 	}
-	addRisks(o, g, &s)
+	x.addRisks(o, g, &s)
 	x.addHealth(g, &s)
 	if g.Split.Pods > 0 && s.Reason != plan.UnmanagedPods {
-		s.Message = followedBy(s.Message, splitText(g.Gang))
+		caution(&s, "%s", splitText(g.Gang))
 	}
 	return s
 }
@@ -84,7 +84,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		t = x.textsOf(o.Gang, r)
 		x.resultTexts[o] = t
 	}
-	s.Reason, s.Message, s.NextAction, s.Advice = r.Reason, t.message, t.nextAction, t.advice
+	s.Reason, s.Message, s.NextAction, s.Advice, s.Background = r.Reason, t.message, t.nextAction, t.advice, t.background
 	s.Obstacle = r.Obstacle()
 	s.Obstacle.ExceedsAlone = t.exceedsAlone
 	place := maxPlaces + 1
@@ -101,7 +101,9 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		}
 		x.addNodeGroups(g, r, &s)
 	case !r.Holds && r.WaitsForCapacity():
-		place = x.placeOf(g)
+		if place = x.placeOf(g); place <= maxPlaces && !t.withRights.IsZero() {
+			s.Background = t.withRights
+		}
 		x.addStart(o, g, place, &s)
 		if place <= maxPlaces {
 			x.addRollout(g, r.Limit, &s)
@@ -117,9 +119,6 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	}
 	x.addFaultyNode(r, &s)
 	s.ETAIsRetry = r.AwaitsRetry() && s.ETA.Equal(r.ETA)
-	if (r.Protected != nil && !r.Holds) || place <= maxPlaces {
-		s.Message = t.withOthers
-	}
 	x.addRefusal(g, r, &s)
 	if place == 1 {
 		x.addFragmentation(r, &s)
@@ -128,13 +127,13 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		x.addUpgrade(g, r, g.Minimum, &s)
 	}
 	if o.AwaitsRestart && g == o.Info && r.Reason == plan.WaitingForNodes {
-		s.Message = s.Message.Then("Its missing pods do not fit beside the running ones, so all of its pods will restart elsewhere")
+		caution(&s, "Its missing pods do not fit beside the running ones, so all of its pods will restart elsewhere")
 	}
 	if g.PreemptedFor != "" {
 		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
-		s.Message = s.Message.Then("It was preempted for %s%s", s.PreemptedFor, groundOfStop(g))
+		caution(&s, "It was preempted for %s%s", s.PreemptedFor, groundOfStop(g))
 		if tool := g.Ray.UndoesSuspensions; tool != "" {
-			s.Message = s.Message.Then("Its pods stay pending, because %s undoes suspensions", tool)
+			caution(&s, "Its pods stay pending, because %s undoes suspensions", tool)
 		}
 	}
 	return s
@@ -155,8 +154,8 @@ func minimumStarted(g *gang.Info) bool {
 type resultTexts struct {
 	message, nextAction, advice message.Text
 
-	// withOthers is the message, followed by who uses what the gang lacks.
-	withOthers message.Text
+	// withRights is the background, followed by why the gang may not preempt the work that uses what it lacks.
+	background, withRights message.Text
 	// exceedsAlone is kept with the texts, so that it is worked out only once for equal gangs. See plan.Obstacle.
 	exceedsAlone bool
 
@@ -169,13 +168,14 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 	if t := cmp.Or(x.podProblemTexts(r), x.busyNodeTexts(r), brokenGroupTexts(r)); t != nil {
 		return t
 	}
-	t := &resultTexts{message: x.Text(r), exceedsAlone: x.exceedsAlone(r)}
+	c := x.causeOf(r)
+	t := &resultTexts{message: c.text, background: c.background, exceedsAlone: x.exceedsAlone(r)}
 	t.nextAction, t.advice = x.nextSteps(g, r)
 	if g.Topology != nil {
 		x.addTopology(r, t)
 	}
 	if r.Holds {
-		t.message = followedBy(t.message, choiceText(r))
+		t.background = message.Sentences(t.background, choiceText(r).Capitalized())
 	}
 	if r.MaxGPUs > 0 {
 		most := plan.Fact{Kind: plan.FactMostGPUs, Amount: r.MaxGPUs}.In(message.Plain(snapshot.FormatMilli(r.MaxGPUs)))
@@ -183,10 +183,13 @@ func (x *Explainer) textsOf(g *snapshot.Gang, r *facts.Result) *resultTexts {
 		if r.Item.Request.MilliGPU <= r.MaxGPUs {
 			needs = message.Format("%s in all", snapshot.GPU.Format(r.Item.Gang.Minimum.MilliGPU))
 		}
-		t.message = followedBy(message.Format("it needs %s, but all nodes that may exist have only %s together", needs, most), t.message)
+		t.background = message.Sentences(t.message.Capitalized(), t.background)
+		t.message = message.Format("it needs %s, but all nodes that may exist have only %s together", needs, most)
 	}
 	if !r.Holds && (r.Protected != nil || r.WaitsForCapacity()) {
-		t.withOthers = x.Phrases.of(g.Queue).withOthers.sentences(t.message, x.othersText(r))
+		others := x.othersOf(r)
+		t.message = message.Sentences(t.message, others.text)
+		t.withRights = x.Phrases.of(g.Queue).withRights.sentences(t.background, others.background)
 	}
 	return t
 }
@@ -200,14 +203,26 @@ func unmanagedText(pods int) message.Text {
 }
 
 // Text returns the facts behind the reason of a result in words.
-func (x *Explainer) Text(r *facts.Result) message.Text {
+func (x *Explainer) Text(r *facts.Result) message.Text { return x.causeOf(r).text }
+
+func (x *Explainer) causeOf(r *facts.Result) cause {
 	switch {
 	case r.Cause != 0:
-		return causeTexts(r).message
+		return cause{text: causeTexts(r).message}
 	case r.OverBudget != nil:
-		return overBudgetText(r.OverBudget)
+		return overBudgetCause(r.OverBudget)
 	case r.Autoscaler != nil:
-		return x.autoscalerText(r)
+		return x.autoscalerCause(r)
+	}
+	if text := x.evictionOrErrorText(r); !text.IsZero() {
+		return cause{text: text}
+	}
+	return x.capacityCause(r)
+}
+
+// evictionOrErrorText is empty unless the fit check has failed, or pods have to leave for the gang.
+func (x *Explainer) evictionOrErrorText(r *facts.Result) message.Text {
+	switch {
 	case r.Err != nil && r.Item != nil:
 		return message.Format("the fit check failed%s", quote(r.Item.Gang, r.Err.Error()))
 	case r.Err != nil:
@@ -223,30 +238,40 @@ func (x *Explainer) Text(r *facts.Result) message.Text {
 			amountText(plan.FactGangRequest, "", r.Limit.Resource, r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
 	case r.Terminating:
 		return limitText(r.Limit, false).Then("That includes pods that are terminating")
-	case r.Reason == plan.ExceedsLimit || (r.Limit != nil && r.Item == nil):
-		return limitText(r.Limit, true)
-	case r.Limit != nil:
-		return message.Sentences(limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang))
-	case r.Progress != nil && r.Progress.NotAccepted:
-		return usableText(r.Progress).Then("No autoscaler has accepted the request")
-	case r.Progress != nil:
-		return message.Sentences(usableText(r.Progress), awaitedText(r.Progress))
-	case r.Purchase != nil && (r.Purchase.OwnNodes || r.Purchase.SavesMoney):
-		return message.Plain("new nodes are cheaper than keeping existing ones running")
-	case r.Purchase != nil:
-		return message.Plain("it does not fit the free capacity")
-	case r.Reason == plan.WaitingForPreemption:
-		return x.terminatingText(r.Placed)
-	case r.Reason == plan.WaitingForNodes:
-		return x.upcomingText(r.Placed)
-	case r.Reason == plan.TopologyPlacementFailed:
-		return topologyText(r)
-	case r.Unavailable != nil:
-		return keepingNodes(followedBy(x.unavailableText(r), takeoverText(r)), r.Unavailable)
-	case r.Nodes != nil:
-		return x.NodesText(r)
 	}
-	return message.Plain("there is no free capacity for more than the requested replicas")
+	return message.Text{}
+}
+
+// capacityCause says which limit is in the way, or what the gang lacks on the nodes.
+func (x *Explainer) capacityCause(r *facts.Result) (c cause) {
+	switch {
+	case r.Reason == plan.ExceedsLimit || (r.Limit != nil && r.Item == nil):
+		c.text = limitText(r.Limit, true)
+	case r.Limit != nil:
+		c = cause{limitText(r.Limit, false), x.usersText(r.Limit, r.Item.Gang)}
+	case r.Progress != nil && r.Progress.NotAccepted:
+		c.text = usableText(r.Progress).Then("No autoscaler has accepted the request")
+	case r.Progress != nil:
+		c.text = message.Sentences(usableText(r.Progress), awaitedText(r.Progress))
+	case r.Purchase != nil && (r.Purchase.OwnNodes || r.Purchase.SavesMoney):
+		c.text = message.Plain("new nodes are cheaper than keeping existing ones running")
+	case r.Purchase != nil:
+		c.text = message.Plain("it does not fit the free capacity")
+	case r.Reason == plan.WaitingForPreemption:
+		c.text = x.terminatingText(r.Placed)
+	case r.Reason == plan.WaitingForNodes:
+		c.text = x.upcomingText(r.Placed)
+	case r.Reason == plan.TopologyPlacementFailed:
+		c.text = topologyText(r)
+	case r.Unavailable != nil:
+		c = x.unavailableCause(r)
+		c.background = message.Sentences(c.background, takeoverText(r), keptNodesText(r.Unavailable))
+	case r.Nodes != nil:
+		c.text = x.NodesText(r)
+	default:
+		c.text = message.Plain("there is no free capacity for more than the requested replicas")
+	}
+	return c
 }
 
 // followedBy makes two statements into two sentences. A statement starts in lower case, because the first one of a status

@@ -168,9 +168,7 @@ func TestPurchaseLimitText(t *testing.T) {
 		},
 	} {
 		l.Group = g
-		x := New(Decision{})
-		x.limitUsers[l.ID()] = nil // Nobody in particular uses the limit.
-		if got := purchaseLimitText(&l, x.purchaseUsersText(&l)); got.String() != want {
+		if got := purchaseLimitText(&l); got.String() != want {
 			t.Errorf("got  %q\nwant %q", got, want)
 		}
 	}

@@ -12,8 +12,82 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
-// unavailableText says why no nodes are bought, and what keeps the other node groups from helping.
-func (x *Explainer) unavailableText(r *facts.Result) message.Text {
+// unavailableCause says why no nodes are bought. What keeps the other node groups from helping is background.
+func (x *Explainer) unavailableCause(r *facts.Result) (c cause) {
+	switch u := r.Unavailable; {
+	case u.Limit != nil:
+		return x.scalingLimitCause(r)
+	case u.Shortage != nil:
+		c.text = message.Format("node group %s is sold out, and node group %s would cost %.1f times as much for as long as the workload runs",
+			u.Offer.Group.Name, u.Shortage.OnSale.Group.Name, float64(u.Shortage.Price)/float64(u.Shortage.Usual))
+	case u.Offer != nil:
+		c = refusalsCause(u, x.refusals(r, nil))
+		if c.text.IsZero() {
+			c = cause{text: refusalsText(x.refusals(r, nil))}
+		}
+		c.background = message.Sentences(unplacedText(r), c.background)
+	case u.Rejected != nil || u.Failed != nil:
+		c.text = x.failedNodesText(r)
+	case u.Zone != nil:
+		c.text = message.Plain("its GPU pods must share a zone").
+			Then("Node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
+	case u.Ambiguous[0] != "":
+		c.text = message.Format("its pods fit the node groups %s and %s, "+
+			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
+	default:
+		c.text = x.noGroupFitsText(r)
+	}
+	return c
+}
+
+// scalingLimitCause names the limit on purchases. That limit may matter only because a cheaper node group provides no nodes, which
+// is then a part of the cause.
+func (x *Explainer) scalingLimitCause(r *facts.Result) cause {
+	u, c := r.Unavailable, x.exceededLimitCause(r)
+	var others cause
+	switch {
+	case u.NodesFail():
+		c.text = followedBy(c.text, x.failedNodesText(r))
+	case u.Limit.Kind == limits.MaxNodesOfGroup || u.Limit.Kind == limits.MaxNodesOfQueue:
+		others = refusalsCause(u, x.refusals(r, u.Limit.Group))
+	case u.Limit.Kind == limits.NotConfigured && r.Nodes != nil: // The existing nodes are all that the queue can use.
+		return cause{text: followedBy(x.NodesText(r), c.text)}
+	case u.Offer != nil:
+		isAvailable := func(f scaling.Refusal) bool { return f.Offer.Unavailable == scaling.Available }
+		others = refusalsCause(u, slices.DeleteFunc(x.refusals(r, u.Limit.Group), isAvailable))
+	}
+	return cause{followedBy(c.text, others.text), message.Sentences(c.background, unplacedText(r), others.background)}
+}
+
+// refusalsCause gives one reason why node groups that would suit the pods provide no nodes now, preferably for the offer that the advice is
+// about. Other zones and groups are background.
+func refusalsCause(u *scaling.Unavailable, all []scaling.Refusal) cause {
+	isRefused := func(r scaling.Refusal) bool { return suits(&r) && r.Offer.Unavailable != scaling.Available }
+	k := slices.IndexFunc(all, func(r scaling.Refusal) bool { return isRefused(r) && r.Offer == u.Offer })
+	if k < 0 {
+		k = slices.IndexFunc(all, isRefused)
+	}
+	if k < 0 {
+		return cause{background: refusalsText(all).Capitalized()}
+	}
+	var same, others []scaling.Refusal
+	reason := refusalText(&all[k])
+	for _, r := range all {
+		if isRefused(r) && refusalText(&r).Equal(reason) {
+			same = append(same, r)
+		} else {
+			others = append(others, r)
+		}
+	}
+	return cause{message.Sentences(refusalsText(same), vcpusText(all)), refusalsText(others).Capitalized()}
+}
+
+func suits(r *scaling.Refusal) bool {
+	return r.Resource == snapshot.NumDimensions && r.Mismatch == "" && !r.Outlasts
+}
+
+// unplacedText says how many pods fit without new nodes, and for which pods the nodes are missing.
+func unplacedText(r *facts.Result) message.Text {
 	u, fit := r.Unavailable, fitText(r)
 	if r.Item != nil && r.Item.Gang.SingleZone && snapshot.OneZone.Covers(u.Pod) { // That is why other zones do not help.
 		fit = followedBy(fit, message.Plain("its GPU pods must share a zone"))
@@ -25,37 +99,7 @@ func (x *Explainer) unavailableText(r *facts.Result) message.Text {
 		}
 		fit = fit.Then("capmgr cannot buy nodes for the %s", one)
 	}
-	switch {
-	case u.Limit != nil && u.NodesFail():
-		return followedBy(followedBy(fit, x.exceededLimitText(r)), x.failedNodesText(r))
-	case u.Limit != nil && (u.Limit.Kind == limits.MaxNodesOfGroup || u.Limit.Kind == limits.MaxNodesOfQueue):
-		// Other node groups might help, so the status says why they do not.
-		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(x.refusals(r, u.Limit.Group)))
-	case u.Limit != nil && u.Limit.Kind == limits.NotConfigured && r.Nodes != nil:
-		// The existing nodes are all that the queue can use.
-		return followedBy(x.NodesText(r), x.exceededLimitText(r))
-	case u.Limit != nil && u.Offer != nil:
-		// The limit may matter only because the cloud does not launch the nodes of a cheaper group.
-		isAvailable := func(f scaling.Refusal) bool { return f.Offer.Unavailable == scaling.Available }
-		refusals := slices.DeleteFunc(x.refusals(r, u.Limit.Group), isAvailable)
-		return followedBy(followedBy(fit, x.exceededLimitText(r)), refusalsText(refusals))
-	case u.Limit != nil:
-		return followedBy(fit, x.exceededLimitText(r))
-	case u.Shortage != nil:
-		return message.Format("node group %s is sold out, and node group %s would cost %.1f times as much for as long as the workload runs",
-			u.Offer.Group.Name, u.Shortage.OnSale.Group.Name, float64(u.Shortage.Price)/float64(u.Shortage.Usual))
-	case u.Offer != nil:
-		return followedBy(fit, refusalsText(x.refusals(r, nil)))
-	case u.Rejected != nil || u.Failed != nil:
-		return x.failedNodesText(r)
-	case u.Zone != nil:
-		return message.Plain("its GPU pods must share a zone").
-			Then("Node group %s would fit, but is in zone %s", u.Zone.Group.Name, u.Zone.Group.Zone)
-	case u.Ambiguous[0] != "":
-		return message.Format("its pods fit the node groups %s and %s, "+
-			"and the autoscalers of both could add nodes for them", u.Ambiguous[0], u.Ambiguous[1])
-	}
-	return x.noGroupFitsText(r)
+	return fit.Capitalized()
 }
 
 // failedNodesText says how earlier nodes have failed such pods.
@@ -96,7 +140,7 @@ func (x *Explainer) addFailedZone(g *snapshot.Gang, s *plan.Status) {
 	for _, group := range x.Snapshot.NodeGroups {
 		for _, f := range group.FailedPodSets {
 			if f.PodSetHash == g.PodSetHash && f.Last.After(g.Created) && !group.FailedZones[f.Zone].IsZero() {
-				s.Message = s.Message.Then("Earlier nodes in %s did not become usable", f.Zone)
+				remark(s, "Earlier nodes in %s did not become usable", f.Zone)
 				return
 			}
 		}
@@ -198,8 +242,7 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 		}
 		k := slices.IndexFunc(reasons, func(known reason) bool { return known.text.Equal(text) })
 		if k < 0 {
-			suits := r.Resource == snapshot.NumDimensions && r.Mismatch == "" && !r.Outlasts
-			k, reasons = len(reasons), append(reasons, reason{text: text, isOfCloud: suits && r.Offer.Unavailable == scaling.BackingOff})
+			k, reasons = len(reasons), append(reasons, reason{text: text, isOfCloud: suits(&r) && r.Offer.Unavailable == scaling.BackingOff})
 		}
 		name := message.Plain(r.Offer.Group.Name)
 		if t := r.Offer.Template; t != nil && t.Allocatable.MilliGPU > 0 && r.Resource != snapshot.GPU {
@@ -229,7 +272,7 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 	if len(reasons) > maxRefusals {
 		text = text.Then("The other node groups cannot help either")
 	}
-	return message.Sentences(text, vcpusText(refusals))
+	return text
 }
 
 // vcpusText says how much of the account's quota the pods need at least. It is empty unless that quota has refused their nodes.

@@ -81,7 +81,7 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 	return used.Add(o.Grown)
 }
 
-// usersText names the largest users of a limit, as in "That includes 3 GPUs for job/ml/a and 1 GPU for pod/ml/b, which have the
+// usersText names the largest users of a limit, as in "The use includes 3 GPUs for job/ml/a and 1 GPU for pod/ml/b, which have the
 // same priority". Small users are left out, because they come and go, and the status would change each time.
 func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 	var uses []message.Text
@@ -113,12 +113,12 @@ func includesText(parts []message.Text, suffix string) message.Text {
 	if len(parts) == 0 {
 		return message.Text{}
 	}
-	return message.Format("That includes %s%s", message.List(parts...), suffix)
+	return message.Format("The use includes %s%s", message.List(parts...), suffix)
 }
 
 // purchaseUsersText names the largest users of a limit on purchases.
 func (x *Explainer) purchaseUsersText(l *limits.Exceeded) message.Text {
-	if l.Used == 0 || l.Kind == limits.NotConfigured {
+	if l.Used == 0 || l.Allowed == 0 || l.Kind == limits.NotConfigured || l.Kind == limits.MaxMonthlyCost {
 		return message.Text{}
 	}
 	key := l.ID()
@@ -133,7 +133,7 @@ func (x *Explainer) purchaseUsersText(l *limits.Exceeded) message.Text {
 		switch name := x.buyerName(u.Gang, l.Kind); {
 		case l.Kind.Unit() == limits.DollarsPerHour: // What another team pays is hidden with its name.
 			if u.Used == l.Used {
-				return message.Format("All of that is for %s", name)
+				return message.Format("All of the spending is for %s", name)
 			}
 			uses = append(uses, message.Format("%s/h for %s", snapshot.Dollars(u.Used), name).Or(name))
 		case l.Kind == limits.MaxNodesOfGroup:

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -36,7 +37,7 @@ func (f *fixture) findNoNode(obstacle placement.Obstacle) {
 func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 	full := placement.Obstacle{Kind: placement.Full, Nodes: 1, Nearest: "gpu-1"}
 	const noNode = "NoNodeFits: it needs 1 GPU, but no node has any free. "
-	const untilWorkEnds = "It starts when enough other workloads end. Add nodes, or configure a node group."
+	const untilWorkEnds = "It starts when enough other workloads end. An administrator can add nodes, or configure a node group."
 	for _, test := range []struct {
 		change func(*fixture)
 		want   string
@@ -53,7 +54,7 @@ func TestStatusOfGangThatWaitsForCapacity(t *testing.T) {
 				f.StartsAfter = f.other
 			},
 			noNode + "Capacity on nodes gpu-1 and gpu-2 is reserved for it. It starts when job/vision/serve ends, by its expected runtime. " +
-				"Add nodes, or configure a node group.",
+				"An administrator can add nodes, or configure a node group.",
 		},
 		{
 			func(f *fixture) {
@@ -178,7 +179,7 @@ func TestResultText(t *testing.T) {
 		},
 		{
 			facts.Result{Item: f.item(1), Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
-			"it needs 1 GPU, but queue team-a is limited to 3 GPUs and already uses 3. That includes 2 GPUs for this workload",
+			"it needs 1 GPU, but queue team-a is limited to 3 GPUs and already uses 3 [The use includes 2 GPUs for this workload]",
 		},
 		{
 			facts.Result{Terminating: true, Limit: &queue.Exceeded{Queue: f.queue, Requested: 1000, Used: 3000, Allowed: 3000}},
@@ -186,8 +187,8 @@ func TestResultText(t *testing.T) {
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Limit: hourly}, Item: &queue.Item{Gang: &gang.Info{Gang: &snapshot.Gang{}}}},
-			"it needs 2 more nodes with 1 GPU each, but the cluster may buy at most 4 nodes per hour and has already bought 3. " +
-				"That includes 2 nodes for job/vision/serve and 1 node for spare capacity",
+			"it needs 2 more nodes with 1 GPU each, but the cluster may buy at most 4 nodes per hour and has already bought 3 " +
+				"[The use includes 2 nodes for job/vision/serve and 1 node for spare capacity]",
 		},
 		{
 			facts.Result{Unavailable: &scaling.Unavailable{Zone: g5}},
@@ -207,7 +208,11 @@ func TestResultText(t *testing.T) {
 			"its pods must share one rack, but new nodes of node group g5 would not have the label rack",
 		},
 	} {
-		checkWording(t, f.x.Text(&test.result), test.want)
+		c := f.x.causeOf(&test.result)
+		if !c.background.IsZero() {
+			c.text = message.Format("%s [%s]", c.text, c.background)
+		}
+		checkWording(t, c.text, test.want)
 	}
 }
 

@@ -69,6 +69,8 @@ type Workload struct {
 	Reason   plan.Reason  `json:"reason"`
 	Message  message.Text `json:"message"`
 	Advice   message.Text `json:"advice,omitzero"`
+	// Background has what else the status says.
+	Background message.Text `json:"background,omitzero"`
 
 	// Priority is nil in the answers of earlier versions of the manager.
 	Priority       *int32 `json:"priority,omitempty"`
@@ -118,7 +120,7 @@ func (t *Trial) Render(r *plan.Reader) {
 		for k := range t.Workloads {
 			w := &t.Workloads[k]
 			r.AddQueue(w.Queue)
-			w.Message, w.Advice = w.Message.For(r), w.Advice.For(r)
+			w.Message, w.Advice, w.Background = w.Message.For(r), w.Advice.For(r), w.Background.For(r)
 		}
 		for k := range t.Workers {
 			t.Workers[k].Status = t.Workers[k].Status.For(r)
@@ -141,6 +143,9 @@ func (t *Trial) Fprint(out io.Writer) {
 		line("Now", "%s: %s: %s.", w.Workload, w.Reason, w.Message)
 		if !w.Advice.IsZero() {
 			line("", "%s.", w.Advice)
+		}
+		if !w.Background.IsZero() {
+			line("", "%s.", w.Background)
 		}
 		line("Queue", "%s", w.queueText())
 	}

@@ -114,7 +114,7 @@ func TestStatusOfRayClusters(t *testing.T) {
 			c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
 			test.setup(c)
 			status := c.Status("rc")
-			got := status.Paragraph().String()
+			got := status.Paragraph().String() + " " + status.Background.String()
 			t.Log(got)
 			for _, fragment := range slices.Concat(test.want, test.absent) {
 				if want := slices.Contains(test.want, fragment); strings.Contains(got, fragment) != want {
