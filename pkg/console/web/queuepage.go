@@ -23,8 +23,8 @@ func viewQueues(_ *http.Request, viewer overview.Viewer, _ overview.Input, o *ov
 func (v queuesView) title() string { return "Queues" }
 
 func (v queuesView) parts(frame) []part {
-	const terms = "The quota is guaranteed. The fair share is what a queue may use right now: as much of its quota as it needs, plus a " +
-		"part of the GPUs that others leave unused. A queue never exceeds its limit."
+	const terms = "The quota is guaranteed. The fair share is what a queue gets when all queues compete: as much of its quota as it " +
+		"needs, plus a part of the remaining GPUs. A queue may borrow more while others need less, but never exceeds its limit."
 	return []part{
 		{"queues-title", banner("Queues", g.Group{h.H1(g.Text(v.title())), para("quiet", g.Text(terms))})},
 		{"queues", section("h-queues", len(v) > 0, heading("h-queues", "GPUs by queue"), queueTable{v, placesOf(v), true}.node())},
