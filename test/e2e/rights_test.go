@@ -240,7 +240,7 @@ func (s *teamsEnv) checkWithoutToken(t *testing.T, paths []string) {
 
 // checkOwnView checks that a member of team blue still learns why their work waits, and what they can do.
 func (u *teamUser) checkOwnView(t *testing.T) {
-	explained, _ := u.capmgr(t, "explain", "-n", "blue", "raycluster/vision-sweep")
+	explained, _ := u.capmgr(t, "explain", "-v", "-n", "blue", "raycluster/vision-sweep")
 	status, _ := u.capmgr(t, "status", "--manager-address="+u.env.ui)
 	usage, _ := u.capmgr(t, "usage", "--manager-address="+u.env.ui)
 	snapshot, _ := u.capmgr(t, "snapshot", "--config", u.env.ConfigPath())
