@@ -9,7 +9,7 @@ import (
 // LimitStarts applies the scaling limits to all further placements, unless the configuration turns that off.
 func (m *Market) LimitStarts(decision limits.Decision) *limits.Starts {
 	if !m.Snapshot.Scheduling.LimitsOnlyPurchases {
-		m.starts = limits.NewStarts(m.Limits, decision, m.onSale)
+		m.starts = limits.NewStarts(m.Limits, decision, m.cachedOnSale())
 		m.Nodes.Starts = m.starts
 	}
 	return m.starts
@@ -23,6 +23,19 @@ func (m *Market) onSale(queue string, p *snapshot.Pod) (groups []*snapshot.NodeG
 		}
 	}
 	return groups
+}
+
+// cachedOnSale returns onSale with a cache for one decision, in which every waiting gang may ask about the same victims.
+func (m *Market) cachedOnSale() func(string, *snapshot.Pod) []*snapshot.NodeGroup {
+	known := map[*snapshot.Pod][]*snapshot.NodeGroup{}
+	return func(queue string, p *snapshot.Pod) []*snapshot.NodeGroup {
+		groups, isKnown := known[p]
+		if !isKnown {
+			groups = m.onSale(queue, p)
+			known[p] = groups
+		}
+		return groups
+	}
 }
 
 // startsOfWork returns the policy for the starts of the gang's pods. It is nil if there is none, or if the pods only stand for spare capacity.

@@ -246,6 +246,33 @@ func (c *Ceiling) Reaches(pods int) bool {
 	return min(existing+bought, together) >= float64(pods)
 }
 
+// refusedDespite returns a quick test for whether a queue cannot buy a node of a group, even if it stops paying for what freedOf returns. The
+// test is true only if a shared limit refuses the node, and none of the limits that refuse it now would allow it afterwards.
+func (l *Account) refusedDespite(queues []string, freedOf func(queue string) amount) func(*snapshot.NodeGroup) bool {
+	if slices.ContainsFunc(l.SettingsAlong(queues), func(s Settings) bool { return len(s.MaxNodes) > 0 || s.MaxGPUs != nil && *s.MaxGPUs == 0 }) {
+		return func(*snapshot.NodeGroup) bool { return false } // These limits are no room that all nodes share.
+	}
+	rooms := l.NewCeiling(queues, false).rooms
+	later := make([]int64, len(rooms))
+	for k := range rooms {
+		if later[k] = rooms[k].toBuy; rooms[k].restrictsStarts {
+			later[k] += rooms[k].kind.measure(freedOf(rooms[k].queue))
+		}
+	}
+	return func(g *snapshot.NodeGroup) (isRefused bool) {
+		needed := amountOfPurchase(g, 1)
+		for k := range rooms {
+			if units := rooms[k].kind.measure(needed); units > rooms[k].toBuy {
+				if units <= later[k] {
+					return false
+				}
+				isRefused = isRefused || units > 0
+			}
+		}
+		return isRefused
+	}
+}
+
 // MayAllow implements placement.StartPolicy.
 func (s *Starts) MayAllow(a placement.Arrival, vacancies placement.Vacancies, pods int) bool {
 	return s.NewCeiling(s.pathOf(a.Gang.Queue), false).AddExisting(s, a, vacancies, pods)

@@ -62,22 +62,35 @@ func (s *Starts) AllowsEviction(g *gang.Info, pods, victim []*snapshot.Pod) bool
 		if other == nil || other.Queue == g.Queue || (isOfMinimum(a) && len(g.Running) > 0) {
 			return false
 		}
-		addsNode := s.leavesTo(pods, victim, a.Node) || (!s.isWithinQuota(a) && s.wouldBuyInstead(other, p))
-		return addsNode && len(s.exceeded(a, true)) > 0 && !s.keepsPermission(a)
+		isLeftAlone := s.leavesTo(pods, victim, a.Node)
+		if (!isLeftAlone && s.isWithinQuota(a)) || len(s.exceeded(a, true)) == 0 {
+			return false
+		}
+		return (isLeftAlone || s.wouldBuyInstead(other, p)) && !s.keepsPermission(a)
 	})
 }
 
 // wouldBuyInstead reports whether a gang could buy a node for a pod that it loses.
 func (s *Starts) wouldBuyInstead(g *snapshot.Gang, p *snapshot.Pod) bool {
-	return g.End == nil && slices.ContainsFunc(s.onSale(g.Queue, p), func(in *snapshot.NodeGroup) bool {
-		e := s.Refusal(s.pathOf(g.Queue), in, 1)
+	if g.End != nil {
+		return false
+	}
+	freedOf := func(queue string) amount {
+		on := s.touch(s.snapshot.Node(p.Node)).before
+		others := slices.DeleteFunc(slices.Clone(on.gangs), func(o occupant) bool { return o.gang == g })
+		return s.chargeOf(queue, on.node, on.gangs).plus(s.chargeOf(queue, on.node, others), -1)
+	}
+	queues := s.pathOf(g.Queue)
+	staysRefused := s.refusedDespite(queues, freedOf)
+	return slices.ContainsFunc(s.onSale(g.Queue, p), func(in *snapshot.NodeGroup) bool {
+		if staysRefused(in) {
+			return false
+		}
+		e := s.Refusal(queues, in, 1)
 		if e == nil || e.Queue == "" || !e.Kind.CountsExistingNodes() {
 			return e == nil
 		}
-		on := s.touch(s.snapshot.Node(p.Node)).before
-		others := slices.DeleteFunc(slices.Clone(on.gangs), func(o occupant) bool { return o.gang == g })
-		freed := s.chargeOf(e.Queue, on.node, on.gangs).plus(s.chargeOf(e.Queue, on.node, others), -1)
-		return e.Used-e.Kind.measure(freed)+e.Needed() <= e.Allowed
+		return e.Used-e.Kind.measure(freedOf(e.Queue))+e.Needed() <= e.Allowed
 	})
 }
 
