@@ -266,7 +266,7 @@ func (nf *NodeFilter) fitsShunning(item *queue.Item) bool {
 // which needed only their room in the limit.
 func (nf *NodeFilter) fitsWithoutLeftovers(item *queue.Item) bool {
 	isVacatedForJob := !nf.AreWaived && !item.Gang.Serves() && !item.Gang.VictimsEvictedAt.IsZero()
-	if nf.Market == nil || !nf.hasLeftovers() || (!nf.mayWait(item) && !isVacatedForJob) {
+	if nf.Market == nil || !nf.hasLeftovers() || (!nf.mayWait(item) && !isVacatedForJob) || nf.finder.isBeyondAllWays(item) {
 		return false
 	}
 	defer nf.Journal.Rollback(nf.Journal.Checkpoint())
@@ -317,6 +317,9 @@ func (nf *NodeFilter) placeShunning(item *queue.Item, anyCost bool) (t shunningT
 		t.fits = nf.TrialPurchase(g).CanBuyOnDemand(item.Pods[0])
 	default:
 		purchase := nf.TrialPurchase(g)
+		if !purchase.MayHold(item.Pods) { // Add would only find out why.
+			break
+		}
 		purchase.AnyCost = anyCost
 		why, err := purchase.Add(item.Pods)
 		_, ready := purchase.Orders()
