@@ -109,12 +109,17 @@ func (p *placer) attempt() (cost []int64, ok bool) {
 	if ok && p.search.Then != nil && !p.search.Then() {
 		ok, p.isContested = false, true
 	}
-	if ok && p.supplied > supplied && !p.search.AnyCost {
+	if ok && p.supplied > supplied && !p.isSettled() {
 		for _, s := range slices.Backward(p.search.Suppliers) { // The last resort weighs most.
 			cost = append(cost, s.Cost()...)
 		}
 	}
 	return cost, ok && p.err == nil
+}
+
+// isSettled reports whether the search may end with the placement that it has just found.
+func (p *placer) isSettled() bool {
+	return p.search.AnyCost || (p.search.IsSettled != nil && p.search.IsSettled())
 }
 
 // gpuConstraints returns the constraints that apply to the GPU pods among the pods.

@@ -27,6 +27,8 @@ type Search struct {
 	HasEqualZones func() bool
 	// Finish is called when all pods have a node, unless it is nil. It may refine the placement, or reject it.
 	Finish func() (bool, error)
+	// IsSettled reports whether a cheaper placement than the one just found would be of no use to the caller. It may be nil.
+	IsSettled func() bool
 	// Then places the pods of other gangs afterwards, unless it is nil. If they do not fit, the search tries other nodes for its own pods.
 	Then func() bool
 

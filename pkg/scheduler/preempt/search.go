@@ -204,7 +204,7 @@ func (s *search) totalCost() cost { return cost(supplier{search: s}.Cost()) }
 func (s *search) run() (ok bool, err error) {
 	search := s.Search
 	s.mayStopWork, s.Search.Suppliers, search.Finish = s.mayStopAnyWork(), nil, s.finish
-	s.reclaimsFirst = s.mayReclaimInstead()
+	s.reclaimsFirst, search.IsSettled = s.mayReclaimInstead(), s.needsNoVictims
 	if s.HasUnused() && !s.moves() {
 		search.Suppliers = append([]placement.Supplier{supplier{search: s, ofUnused: true}}, search.Suppliers...)
 	}
