@@ -65,7 +65,7 @@ func New(gpus int) (*Team, error) {
 	}
 	t.clock = &simulate.Clock{World: t.world, BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return t.bootTime }}
 	for queue := range t.queues {
-		t.putQueue(queue, t.share(), unlimited)
+		t.addQueue(queue)
 		for left := t.share(); left > 0; {
 			used, err := t.submit(queue)
 			if err != nil {
@@ -162,10 +162,10 @@ func describeNodes(g *simulate.Group) {
 	g.Daemons = corev1.ResourceList{corev1.ResourceCPU: resource.MustParse("200m"), corev1.ResourceMemory: resource.MustParse("256Mi")}
 }
 
-// putQueue creates or changes a Queue that restricts only GPUs.
-func (t *Team) putQueue(queue, quota, limit int) {
+// addQueue creates a Queue that has a quota only for GPUs.
+func (t *Team) addQueue(queue int) {
 	free := queuev2.QueueResource{Quota: unlimited, Limit: unlimited, OverQuotaWeight: 1}
-	gpu := queuev2.QueueResource{Quota: float64(quota), Limit: float64(limit), OverQuotaWeight: 1}
+	gpu := queuev2.QueueResource{Quota: float64(t.share()), Limit: unlimited, OverQuotaWeight: 1}
 	t.world.PutQueue(&queuev2.Queue{
 		ObjectMeta: metav1.ObjectMeta{Name: queueName(queue)},
 		Spec:       queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: gpu, CPU: free, Memory: free}},
