@@ -52,18 +52,24 @@ type Holds struct {
 
 // refuse returns why an item has to give back the capacity that it has found, or nil if it may keep it.
 func (hs *Holds) refuse(found *facts.Result) *facts.Result {
-	if len(hs.all)+len(hs.KeptPlaces) == 0 || hs.UsesPurchase(found) {
+	if len(hs.all)+len(hs.KeptPlaces) == 0 {
 		return nil
 	}
 	item := found.Item
+	if hs.UsesPurchase(found) {
+		hs.takeRoomInQueues(found)
+		return nil
+	}
 	for _, h := range hs.all {
 		mayPass := h.gang == item.Gang || h.yieldsTo(item) || hs.accounts.IsExempt(item.Gang, item.Unit, h.restriction)
 		if !mayPass && h.isTakenBy(found) {
 			return new(heldBack(item, h.gang, h.cause))
 		}
 	}
-	if !hs.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
-		hs.takeCredits(found)
+	if hs.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
+		hs.takeRoomInQueues(found)
+	} else {
+		hs.takeCredits(found, hs.crowdsOutOfQueue)
 	}
 	return nil
 }

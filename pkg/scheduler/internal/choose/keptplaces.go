@@ -98,8 +98,20 @@ func (hs *Holds) crowdsOutOfQueue(found *facts.Result, loss snapshot.Loss, earli
 		(hs.Market != nil && hs.Market.Limits.CrowdsOutOfQueue(item.Gang.Queue, found.Placed, loss, earlier))
 }
 
+// takeRoomInQueues is takeCredits for a result that passes all holds. It may have a credit of its own against the scaling limits, so only the
+// limits of the Queues count. A loss whose room there is gone would otherwise look as if a limit had been lowered, and return above it.
+func (hs *Holds) takeRoomInQueues(found *facts.Result) {
+	g := found.Item.Gang
+	if hasOwnRoom := g.RestartOf != nil || len(hs.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0; hasOwnRoom {
+		return
+	}
+	hs.takeCredits(found, func(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+		return hs.Queues.CrowdsOut(found.Item, loss, earlier)
+	})
+}
+
 // takeCredits ends the credits of the workloads whose room a result has been allowed to use.
-func (hs *Holds) takeCredits(found *facts.Result) {
+func (hs *Holds) takeCredits(found *facts.Result, crowdsOut func(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool) {
 	earlier := hs.heldAgainst(found.Item, hs.places)
 	for _, p := range hs.KeptPlaces {
 		open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken())
@@ -108,7 +120,7 @@ func (hs *Holds) takeCredits(found *facts.Result) {
 		}
 		switch before := hs.TakenLosses; {
 		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(before, p.Workload):
-		case hs.crowdsOutOfQueue(found, open, earlier):
+		case crowdsOut(found, open, earlier):
 			hs.TakenLosses = append(slices.Clip(before), p.Workload)
 			hs.Journal.Record(func() { hs.TakenLosses = before })
 		default:
