@@ -119,6 +119,8 @@ func purposeOf(s *snapshot.Snapshot, step plan.CreateCapacityRequest) message.Te
 	buyer := step.Gang
 	isSpare := func(b snapshot.Buffer) bool { return b.IsDefault() && b.ID == buyer.GangID() }
 	switch owner := s.WarmOwner(buyer); {
+	case step.PodSetHash == snapshot.CanaryPodSet:
+		return message.Plain("to test whether such nodes are available and work")
 	case !owner.IsZero() && buyer.Kind == v1alpha1.QueueKind:
 		return message.Format("to maintain the minGPUs of %s", owner)
 	case !owner.IsZero():

@@ -54,6 +54,13 @@ func TestPurchasesNameTheirCause(t *testing.T) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
+	canary := plan.CreateCapacityRequest{
+		Gang:    snapshot.ObjectRef{Kind: "NodeGroup", Namespace: system, Name: "g5"},
+		Request: "canary", PodSetHash: snapshot.CanaryPodSet, Purchases: []plan.RequestedNodes{{Group: "g5", Count: 1}},
+	}
+	if got, want := record(in, everything(), canary), "Requested 1 x g5 to test whether such nodes are available and work"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
 }
 
 func TestChangesToWorkloadsNameTheirCause(t *testing.T) {
