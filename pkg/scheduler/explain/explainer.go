@@ -55,7 +55,7 @@ type Explainer struct {
 	places          map[string][]*gang.Info // This has the first waiting gangs of each queue.
 	borrowers       [snapshot.NumDimensions][]*queue.Queue
 	borrowerTexts   map[borrowerKey]message.Text
-	limitUsers      map[plan.ScalingLimit][]limits.User
+	limitUsers      map[usedLimit][]limits.User
 	limitTexts      map[limits.Exceeded]cause
 	raiseTexts      map[limits.Exceeded]message.Text
 	obstacleTexts   obstacleTexts
@@ -72,7 +72,7 @@ func New(d Decision) *Explainer {
 		Decision:      d,
 		places:        map[string][]*gang.Info{},
 		borrowerTexts: map[borrowerKey]message.Text{},
-		limitUsers:    map[plan.ScalingLimit][]limits.User{},
+		limitUsers:    map[usedLimit][]limits.User{},
 		limitTexts:    map[limits.Exceeded]cause{},
 		raiseTexts:    map[limits.Exceeded]message.Text{},
 		obstacleTexts: obstacleTexts{},

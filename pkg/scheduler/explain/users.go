@@ -116,12 +116,19 @@ func includesText(parts []message.Text, suffix string) message.Text {
 	return message.Format("The use includes %s%s", message.List(parts...), suffix)
 }
 
+// usedLimit identifies a list of users. The amount matters, because the users with a small part of it are left out.
+type usedLimit struct {
+	plan.ScalingLimit
+
+	used int64
+}
+
 // purchaseUsersText names the largest users of a limit on purchases.
 func (x *Explainer) purchaseUsersText(l *limits.Exceeded) message.Text {
 	if l.Used == 0 || l.Allowed == 0 || l.Kind == limits.NotConfigured || l.Kind == limits.MaxMonthlyCost {
 		return message.Text{}
 	}
-	key := l.ID()
+	key := usedLimit{l.ID(), l.Used}
 	if _, known := x.limitUsers[key]; !known {
 		x.limitUsers[key] = x.Market.Limits.Users(l)
 	}

@@ -159,7 +159,7 @@ func TestResultText(t *testing.T) {
 		return facts.Result{Reason: plan.TopologyPlacementFailed, Unavailable: &scaling.Unavailable{Domain: &refusal}}
 	}
 	hourly := &limits.Exceeded{Kind: limits.MaxNewNodesPerHour, Group: g5.Group, Count: 2, Used: 3, Allowed: 4}
-	f.x.limitUsers[hourly.ID()] = []limits.User{{Gang: "job/vision/serve", Used: 2}, {Used: 1}}
+	f.x.limitUsers[usedLimit{hourly.ID(), hourly.Used}] = []limits.User{{Gang: "job/vision/serve", Used: 2}, {Used: 1}}
 	f.x.users = map[*queue.Queue]*largestUsers{f.queue: {snapshot.GPU: {{f.Info, 2000}}}}
 	block := &scaling.Offer{Group: g5.Group, Unavailable: scaling.ReservationBegins, Begins: noon}
 	for _, test := range []struct {
