@@ -224,7 +224,7 @@ func isTooSmall(r *scaling.Refusal) bool {
 func refusalsText(refusals []scaling.Refusal) message.Text {
 	type reason struct {
 		text   message.Text
-		groups []message.Text
+		groups []*scaling.Refusal
 		// isOfCloud is true if the groups would suit the pods, but the cloud has refused them.
 		isOfCloud bool
 	}
@@ -235,21 +235,18 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 	var reasons []reason
 	named := map[mention]bool{}
 	largest := largestSizes(refusals)
-	for _, r := range refusals {
-		text := refusalText(&r)
-		if isTooSmall(&r) && !largest[r.Resource].IsZero() {
+	for at := range refusals {
+		r := &refusals[at]
+		text := refusalText(r)
+		if isTooSmall(r) && !largest[r.Resource].IsZero() {
 			text = largest[r.Resource]
 		}
 		k := slices.IndexFunc(reasons, func(known reason) bool { return known.text.Equal(text) })
 		if k < 0 {
-			k, reasons = len(reasons), append(reasons, reason{text: text, isOfCloud: suits(&r) && r.Offer.Unavailable == scaling.BackingOff})
-		}
-		name := message.Plain(r.Offer.Group.Name)
-		if t := r.Offer.Template; t != nil && t.Allocatable.MilliGPU > 0 && r.Resource != snapshot.GPU {
-			name = message.Format("%s (%s)", name, amountText(plan.FactGPUsOfGroup, r.Offer.Group.Name, snapshot.GPU, t.Allocatable.MilliGPU))
+			k, reasons = len(reasons), append(reasons, reason{text: text, isOfCloud: suits(r) && r.Offer.Unavailable == scaling.BackingOff})
 		}
 		if key := (mention{k, r.Offer.Group.Name}); !named[key] { // A group has an offer for each zone.
-			reasons[k].groups, named[key] = append(reasons[k].groups, name), true
+			reasons[k].groups, named[key] = append(reasons[k].groups, r), true
 		}
 	}
 	slices.SortStableFunc(reasons, func(a, b reason) int { return cmp.Compare(len(b.groups), len(a.groups)) })
@@ -259,20 +256,32 @@ func refusalsText(refusals []scaling.Refusal) message.Text {
 	}
 	var text message.Text
 	for _, r := range reasons[:min(len(reasons), maxRefusals)] {
-		noun := "node group"
-		if len(r.groups) > 1 {
-			noun = "node groups"
-		}
-		names := message.Join(", ", r.groups[:min(len(r.groups), maxRefusingGroups)]...)
-		if more := len(r.groups) - maxRefusingGroups; more > 0 {
-			names = message.Format("%s and %d more", names, more)
-		}
-		text = followedBy(text, message.Format("%s %s cannot help: %s", noun, names, r.text))
+		text = followedBy(text, message.Format("%s cannot help: %s", refusingGroupsText(r.groups), r.text))
 	}
 	if len(reasons) > maxRefusals {
 		text = text.Then("The other node groups cannot help either")
 	}
 	return text
+}
+
+// refusingGroupsText names the first of some node groups, with their GPUs unless those are the reason, and counts the rest.
+func refusingGroupsText(all []*scaling.Refusal) message.Text {
+	var names []message.Text
+	for _, r := range all[:min(len(all), maxRefusingGroups)] {
+		name := message.Plain(r.Offer.Group.Name)
+		if t := r.Offer.Template; t != nil && t.Allocatable.MilliGPU > 0 && r.Resource != snapshot.GPU {
+			name = message.Format("%s (%s)", name, amountText(plan.FactGPUsOfGroup, r.Offer.Group.Name, snapshot.GPU, t.Allocatable.MilliGPU))
+		}
+		names = append(names, name)
+	}
+	switch list := message.Join(", ", names...); {
+	case len(all) == 1:
+		return message.Format("node group %s", list)
+	case len(all) > maxRefusingGroups:
+		return message.Format("node groups %s and %d more", list, len(all)-maxRefusingGroups)
+	default:
+		return message.Format("node groups %s", list)
+	}
 }
 
 // vcpusText says how much of the account's quota the pods need at least. It is empty unless that quota has refused their nodes.
