@@ -38,7 +38,7 @@ func (f *finder) addVerdict(w waiter, v health.Verdict) {
 		p.Command = kubectl(ListPods(w.Namespace), "describe", "pod", v.Pod)
 	case health.Stalled:
 		p.Effect = message.Sentences(p.Effect, w.LastWarningText())
-	case health.CannotRecover, health.CannotUpdate:
+	case health.CannotRecover, health.CannotRestart, health.CannotUpdate:
 		p.Class = AtRisk
 	}
 	if v.Pod == "" {
@@ -56,6 +56,7 @@ var predicates = map[health.Symptom]string{
 	health.NotReady:      "has a pod that does not become ready",
 	health.LacksPods:     "does not get all the pods that it asks for",
 	health.CannotRecover: "may not get a lost pod back",
+	health.CannotRestart: "could not start again if it were stopped",
 	health.CannotUpdate:  "cannot grow or be updated",
 }
 

@@ -21,7 +21,7 @@ const (
 	Broken Class = "Broken"
 	// KeepsWaiting means that workloads do not run until a user acts, or that a service is down.
 	KeepsWaiting Class = "KeepsWaiting"
-	// AtRisk means that a workload runs, but could not get a lost pod back or be updated.
+	// AtRisk means that a workload runs, but could not get a lost pod back, start again or be updated.
 	AtRisk Class = "AtRisk"
 	// Wastes means that GPUs or money are wasted.
 	Wastes Class = "Wastes"

@@ -28,6 +28,7 @@ const (
 	NotReady      Symptom = "NotReady"      // A pod has had its node for too long without being ready.
 	LacksPods     Symptom = "LacksPods"     // It runs, but does not get all the pods that it asks for.
 	CannotRecover Symptom = "CannotRecover" // It runs, but could not get a lost pod back.
+	CannotRestart Symptom = "CannotRestart" // It runs, but its queue would not admit it again.
 	CannotUpdate  Symptom = "CannotUpdate"  // It runs, but its queue would refuse more replicas or a new version.
 )
 
@@ -77,6 +78,8 @@ func ofRunning(s *snapshot.Snapshot, g *snapshot.Gang, status *plan.Status) Verd
 	switch o, d := &status.Obstacle, g.Delay; {
 	case o.ToRecovery != "":
 		return Verdict{Symptom: CannotRecover, Reason: string(o.ToRecovery), Alerts: g.Invalid == ""}
+	case o.ToRestart != "":
+		return Verdict{Symptom: CannotRestart, Reason: string(o.ToRestart), Alerts: true}
 	case d != nil && d.Pod != "":
 		return Verdict{Symptom: NotReady, Reason: string(NotReady), Pod: d.Pod, Since: d.Since, Alerts: true}
 	case d != nil:

@@ -152,6 +152,8 @@ type Obstacle struct {
 	ToGrowth Reason
 	// ToRecovery is why a running gang could not get a lost pod back.
 	ToRecovery Reason
+	// ToRestart is why a running gang, which gets its lost pods back, could not start again if it were stopped.
+	ToRestart Reason
 	// ToUpdate is why a running service, which gets its lost pods back, could not get any others.
 	ToUpdate Reason
 }

@@ -172,11 +172,14 @@ func (x *Explainer) readmissionText(r *facts.Result) message.Text {
 	return x.Text(r)
 }
 
-// addRefusalOfRunning says what follows for a running gang that would not be admitted today. A service gets its lost pods back despite a
+// addRefusalOfRunning says what follows for a running gang that would not be admitted today. It gets its lost pods back despite a
 // mistake in its Queue, but only for an hour if the Queue is gone.
 func (x *Explainer) addRefusalOfRunning(g *gang.Info, r *facts.Result, s *plan.Status) {
-	effect, obstacle := "cannot count on getting a lost pod back", &s.Obstacle.ToRecovery
-	if g.Serves() && r.Reason != plan.QueueNotFound && r.Cause != facts.InvalidSpec {
+	effect, obstacle := "could not start again if it were stopped", &s.Obstacle.ToRestart
+	switch {
+	case r.Reason == plan.QueueNotFound || r.Cause == facts.InvalidSpec:
+		effect, obstacle = "cannot count on getting a lost pod back", &s.Obstacle.ToRecovery
+	case g.Serves():
 		effect, obstacle = "cannot grow or be updated", &s.Obstacle.ToUpdate
 	}
 	*obstacle = r.Reason
