@@ -56,6 +56,9 @@ func (m *manager) start(config *v1alpha1.Config, saved memory.Memory, objects *s
 	m.pollCloud()
 }
 
+// PodlessWorkloads returns the workloads that should have pods now, and have none.
+func (w *World) PodlessWorkloads() []*snapshot.Gang { return w.manager.cache.PodlessWorkloads(w.Now) }
+
 // pollCloud lists the node groups. The real manager does that periodically, whereas the simulation calls this after each change.
 func (m *manager) pollCloud() { m.cache.SetGroups(m.cloud.list()) }
 

@@ -2,10 +2,12 @@ package state
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -38,6 +40,10 @@ func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 	convert := c.newPodConverter(cmp.Or(c.lastSnapshot.current, &snapshot.Snapshot{}))
 	for uid, podless := range c.ownerCache.podlessJobs {
 		j, warning := c.ownerCache.jobs[uid], c.podCache.ownerWarnings[uid]
+		if c.hasPods(uid) { // The status of a Job counts its pods with a delay.
+			podless.since = time.Time{}
+			continue
+		}
 		podless.since = cmp.Or(podless.since, now)
 		started := ptr.Deref(j.Status.StartTime, j.CreationTimestamp).Time // The start time is reset when a Job is resumed.
 		if now.Sub(started) < firstPodGrace {
@@ -54,9 +60,18 @@ func (c *Cache) jobsWithoutPods(now time.Time) (gangs []*snapshot.Gang) {
 		if podless.mayBeOlder && g.CreationFailedAt.After(started) { // A restart of the manager must not silence the alert.
 			g.PendingSince = started
 		}
+		c.memory.ExplainPause(g, now)
 		gangs = append(gangs, g)
 	}
 	return gangs
+}
+
+// hasPods reports whether an owner has pods that have not ended.
+func (c *Cache) hasPods(owner types.UID) bool {
+	w := c.workloadIndex.byKey[owner]
+	return w != nil && slices.ContainsFunc(w.pods, func(p *pod) bool {
+		return p.object.Status.Phase != corev1.PodFailed && p.object.Status.Phase != corev1.PodSucceeded
+	})
 }
 
 // podOfJob returns a pod as the Job controller would create it. Its annotations matter, because they can request a part of a GPU.
@@ -67,11 +82,11 @@ func podOfJob(j *batchv1.Job) *corev1.Pod {
 	return p
 }
 
-// awaitsPods reports whether the Job controller should create pods for a Job whose status counts none. The submitter of a RayJob does
-// not count, because it is part of that RayJob's gang.
+// awaitsPods reports whether the Job controller should create pods for a Job whose status counts only failed ones, if any. The submitter
+// of a RayJob does not count, because it is part of that RayJob's gang.
 func awaitsPods(j *batchv1.Job) bool {
 	s := &j.Status
-	return s.Active+s.Succeeded+s.Failed+ptr.Deref(s.Terminating, 0) == 0 && podsAtOnce(j) > 0 &&
+	return s.Active+s.Succeeded+ptr.Deref(s.Terminating, 0) == 0 && podsAtOnce(j) > 0 &&
 		!ptr.Deref(j.Spec.Suspend, false) && j.DeletionTimestamp == nil && endOfJob(j) == nil &&
 		ptr.Deref(j.Spec.ManagedBy, batchv1.JobControllerName) == batchv1.JobControllerName && controllerOf(j, "RayJob") == ""
 }

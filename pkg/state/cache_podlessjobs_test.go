@@ -25,7 +25,7 @@ func TestJobsWithoutPods(t *testing.T) {
 		"another scheduler":  {func(j *batchv1.Job) { j.Spec.Template.Spec.SchedulerName = "volcano" }, false},
 		"just resumed":       {func(j *batchv1.Job) { j.Status.StartTime = new(metav1.NewTime(noon)) }, false},
 		"with pods":          {func(j *batchv1.Job) { j.Status.Active = 2 }, false},
-		"between retries":    {func(j *batchv1.Job) { j.Status.Failed = 1 }, false},
+		"between retries":    {func(j *batchv1.Job) { j.Status.Failed = 1 }, true},
 		"suspended":          {func(j *batchv1.Job) { j.Spec.Suspend = new(true) }, false},
 		"paused":             {func(j *batchv1.Job) { j.Spec.Parallelism = new(int32(0)) }, false},
 		"run elsewhere":      {func(j *batchv1.Job) { j.Spec.ManagedBy = new("kueue.x-k8s.io/multikueue") }, false},

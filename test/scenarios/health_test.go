@@ -44,8 +44,7 @@ func podEvent(s *scenario, args []string) (string, error) {
 }
 
 func expectHeadline(s *scenario, args []string) (string, error) {
-	p := s.nextPlan()
-	o := overview.Of(overview.Input{Now: p.Now, Snapshot: s.world.Decided(), Plan: p, History: &overview.History{}})
+	o := overview.Of(s.nextInput())
 	if !strings.Contains(o.Headline.String(), strings.Join(args, " ")) {
 		return "", fmt.Errorf("the headline is %q", o.Headline)
 	}
@@ -54,8 +53,9 @@ func expectHeadline(s *scenario, args []string) (string, error) {
 
 func expectAlerts(s *scenario, args []string) (string, error) {
 	var alerts []health.Verdict
-	for k, status := range s.nextPlan().Statuses {
-		if v := health.Of(s.world.Decided(), s.world.Decided().Gangs[k], status); v.Alerts {
+	in := s.nextInput()
+	for k, status := range in.Plan.Statuses {
+		if v := health.Of(in.Snapshot, in.Snapshot.Gangs[k], status); v.Alerts {
 			alerts = append(alerts, v)
 		}
 	}

@@ -15,10 +15,16 @@ import (
 
 // overviewFor returns the overview of the next decision as JSON.
 func (s *scenario) overviewFor(v overview.Viewer) (string, error) {
-	p := s.nextPlan()
-	o := overview.Of(overview.Input{Now: p.Now, Snapshot: s.world.Decided(), Plan: p, History: &overview.History{}}).For(v)
+	o := overview.Of(s.nextInput()).For(v)
 	text, err := json.Marshal(o)
 	return fmt.Sprintf("%s. %s. %s/h now. %s", o.Headline, o.Detail, overview.Hourly(o.Money.Hourly), text), err
+}
+
+// nextInput returns what the overview and the alerts would be made of after the next decision.
+func (s *scenario) nextInput() overview.Input {
+	p := s.nextPlan()
+	in := overview.Input{Now: p.Now, Snapshot: s.world.Decided(), Plan: p, History: &overview.History{}}
+	return in.WithPodless(s.world.PodlessWorkloads())
 }
 
 func expectOverview(s *scenario, args []string) (string, error) {

@@ -40,9 +40,7 @@ func statusOfPodless(s *snapshot.Snapshot, g *snapshot.Gang) *plan.Status {
 	status := plan.StatusOf(g)
 	status.Reason, status.Obstacle.NeedsAction = plan.GangIncomplete, true
 	if since := g.WaitingSince(); s.Now.Sub(since) < s.Patience && !failsToCreatePods(g, since) {
-		status.Message = message.Plain("its pods have not been created yet")
-		status.NextAction = message.Plain("Its controller creates them, which can take ten minutes after an eviction")
-		status.Advice = message.Format("If this lasts, check the events of the %s", g.Kind)
+		explainPause(g, &status)
 		return &status
 	}
 	status.Message = message.Plain("its pods are not being created")
@@ -51,6 +49,23 @@ func statusOfPodless(s *snapshot.Snapshot, g *snapshot.Gang) *plan.Status {
 		status.Advice = ScheduleNamespaceAdvice(g.Namespace)
 	}
 	return &status
+}
+
+// explainPause completes the status of a workload whose controller may still create its pods.
+func explainPause(g *snapshot.Gang, s *plan.Status) {
+	s.Message, s.Health = message.Plain("its pods have not been created yet"), g.Health
+	s.NextAction = message.Plain("Its controller creates them, which can take ten minutes after an eviction or a failure")
+	s.Advice = message.Format("If this lasts, check the events of the %s", g.Kind)
+	switch {
+	case g.Failure != nil:
+		s.Message = s.Message.Then("In its last attempt, %s", g.Failure.Text(g.Namespace, "failed"))
+		s.Advice = plan.InspectionAdvice(g.Namespace, &g.Failure.PodError)
+	case g.FailedStarts != nil:
+		s.Message = s.Message.Then("In its last attempt, %s", g.FailedStarts.Last.Text(g.Namespace, "failed"))
+	case g.PreemptedFor != "":
+		s.PreemptedFor = snapshot.Mention(g.PreemptedFor)
+		s.Message = s.Message.Then("It was preempted for %s", s.PreemptedFor)
+	}
 }
 
 // ScheduleNamespaceAdvice names the setting that gives the Ray workloads of a namespace to capmgr.
