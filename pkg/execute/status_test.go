@@ -111,17 +111,22 @@ func TestDetailsOnPod(t *testing.T) {
 		},
 	}
 	w := &podConditionWriter{environment: newEnvironment(Config{Now: time.Now}), kube: kubefake.NewClientset(pod)}
-	for _, details := range []*plan.Details{{Request: "1 GPU"}, nil} {
+	table, background := &plan.Details{Request: "1 GPU"}, message.Plain("It gets Spot nodes")
+	for _, status := range []plan.Status{{Details: table}, {Details: table, Background: background}, {Background: background}, {}} {
 		if err := w.write(t.Context(),
-			podScheduled{pod: pod, reason: "NoNodeFits", message: "needs 1 GPU", details: details}); err != nil {
+			podScheduled{pod: pod, reason: "NoNodeFits", message: "needs 1 GPU", details: status.PodDetailsText()}); err != nil {
 			t.Fatal(err)
 		}
 		var err error
 		if pod, err = w.kube.CoreV1().Pods("ml").Get(t.Context(), "test", metav1.GetOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		if pod.Annotations["theirs"] != "kept" ||
-			pod.Annotations[v1alpha1.DetailsAnnotation] != details.Text() || len(pod.Status.Conditions) != 1 {
+		var read plan.Status
+		if err := read.ReadPodDetails(pod.Annotations[v1alpha1.DetailsAnnotation]); err != nil {
+			t.Fatal(err)
+		}
+		if pod.Annotations["theirs"] != "kept" || read.Details.Text() != status.Details.Text() ||
+			!read.Background.Equal(status.Background) || len(pod.Status.Conditions) != 1 {
 			t.Errorf("got annotations %v and conditions %v", pod.Annotations, pod.Status.Conditions)
 		}
 	}

@@ -210,7 +210,7 @@ func TestMaxNewNodesPerHour(t *testing.T) {
 		{At: decidetest.Noon.Add(-time.Minute), Nodes: 2, Gang: "job/ml/other"},
 	}
 	v := c.Status("train")
-	if v.Reason != plan.ScalingLimitReached || decidetest.FactsIn(v.Message) != "job/ml/other" ||
+	if v.Reason != plan.ScalingLimitReached || decidetest.FactsIn(v.Background) != "job/ml/other" ||
 		!v.ETA.Equal(decidetest.Noon.Add(10*time.Minute)) {
 		t.Errorf("got %s: %s (%s)", v.Reason, v.Message, v.ETA)
 	}

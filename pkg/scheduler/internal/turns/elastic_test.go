@@ -141,8 +141,9 @@ func TestPodsAboveMinimum(t *testing.T) {
 			if diff := cmp.Diff(test.want, c.ShortSteps()); diff != "" {
 				t.Errorf("unexpected steps (-want +got):\n%s", diff)
 			}
-			if got := c.Status("g"); got.Reason != plan.Running || decidetest.FactsIn(got.Message) != test.facts {
-				t.Errorf("got %s: %s\nwant %s with %q", got.Reason, got.Message, plan.Running, test.facts)
+			got := c.Status("g")
+			if text := got.Message.Then("%s", got.Background); got.Reason != plan.Running || decidetest.FactsIn(text) != test.facts {
+				t.Errorf("got %s: %s\nwant %s with %q", got.Reason, text, plan.Running, test.facts)
 			}
 		})
 	}
