@@ -57,7 +57,7 @@ func (hs *Holds) refuse(found *facts.Result) *facts.Result {
 	}
 	item := found.Item
 	if hs.UsesPurchase(found) {
-		hs.takeRoomInQueues(found)
+		hs.takeRoomInQueues(item)
 		return nil
 	}
 	for _, h := range hs.all {
@@ -67,9 +67,9 @@ func (hs *Holds) refuse(found *facts.Result) *facts.Result {
 		}
 	}
 	if hs.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
-		hs.takeRoomInQueues(found)
+		hs.takeRoomInQueues(item)
 	} else {
-		hs.takeCredits(found, hs.crowdsOutOfQueue)
+		hs.takeCredits(found)
 	}
 	return nil
 }

@@ -98,35 +98,47 @@ func (hs *Holds) crowdsOutOfQueue(found *facts.Result, loss snapshot.Loss, earli
 		(hs.Market != nil && hs.Market.Limits.CrowdsOutOfQueue(item.Gang.Queue, found.Placed, loss, earlier))
 }
 
-// takeRoomInQueues is takeCredits for a result that passes all holds. It may have a credit of its own against the scaling limits, so only the
-// limits of the Queues count. A loss whose room there is gone would otherwise look as if a limit had been lowered, and return above it.
-func (hs *Holds) takeRoomInQueues(found *facts.Result) {
-	g := found.Item.Gang
-	if hasOwnRoom := g.RestartOf != nil || len(hs.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0; hasOwnRoom {
-		return
-	}
-	hs.takeCredits(found, func(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool {
-		return hs.Queues.CrowdsOut(found.Item, loss, earlier)
-	})
-}
-
 // takeCredits ends the credits of the workloads whose room a result has been allowed to use.
-func (hs *Holds) takeCredits(found *facts.Result, crowdsOut func(found *facts.Result, loss snapshot.Loss, earlier []snapshot.Loss) bool) {
+func (hs *Holds) takeCredits(found *facts.Result) {
 	earlier := hs.heldAgainst(found.Item, hs.places)
 	for _, p := range hs.KeptPlaces {
 		open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken())
 		if !hs.yieldsPlace(p, found.Item, snapshot.Resources{}) { // Its held pods are among the earlier ones.
 			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(p.Held.Pods, lost) })
 		}
-		switch before := hs.TakenLosses; {
-		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(before, p.Workload):
-		case crowdsOut(found, open, earlier):
-			hs.TakenLosses = append(slices.Clip(before), p.Workload)
-			hs.Journal.Record(func() { hs.TakenLosses = before })
+		switch {
+		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(hs.TakenLosses, p.Workload):
+		case hs.crowdsOutOfQueue(found, open, earlier):
+			hs.take(p)
 		default:
 			earlier = append(earlier, open)
 		}
 	}
+}
+
+// takeRoomInQueues is like takeCredits, for an item that passes all holds. It may have a credit of its own against the scaling limits, so only
+// the limits of the Queues count. A loss whose room there is gone would otherwise look as if a limit had been lowered, and return above it.
+func (hs *Holds) takeRoomInQueues(item *queue.Item) {
+	g := item.Gang
+	if hasOwnRoom := g.RestartOf != nil || len(hs.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0; hasOwnRoom {
+		return
+	}
+	var earlier []snapshot.Loss
+	for _, p := range hs.KeptPlaces {
+		switch open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken()); {
+		case len(open.Pods) == 0, slices.Contains(hs.TakenLosses, p.Workload):
+		case hs.Queues.CrowdsOut(item, open, earlier):
+			hs.take(p)
+		default:
+			earlier = append(earlier, open)
+		}
+	}
+}
+
+func (hs *Holds) take(p *cluster.KeptPlace) {
+	before := hs.TakenLosses
+	hs.TakenLosses = append(slices.Clip(before), p.Workload)
+	hs.Journal.Record(func() { hs.TakenLosses = before })
 }
 
 // HeldNodes returns the usable nodes on which lost pods ran that an item must leave room for, with the reservation for each. If the item is
