@@ -49,6 +49,7 @@ func TestProvider(t *testing.T) {
 	t.Run("full subnet", func(t *testing.T) {
 		e.testFault(t, "subnet", onDemand+inZone+"us-east-1c", "InsufficientFreeAddressesInSubnet", "add a subnet in us-east-1c")
 	})
+	t.Run("quota of one size", e.testQuotaOfOneSize)
 	t.Run("quota", e.testQuota)
 }
 
@@ -141,6 +142,17 @@ func (e env) testFault(t *testing.T, name, selector, code, remedy string) {
 	}
 	e.Expect(t, requestsOf(name, failure), "ProviderRefused")
 	e.Run(t, "kubectl delete raycluster "+name)
+}
+
+// testQuotaOfOneSize expects that neither capmgr nor Karpenter concludes from the refusal that smaller instances exceed the quota too.
+func (e env) testQuotaOfOneSize(t *testing.T) {
+	e.inject(t, fakeaws.Fault{Kind: fakeaws.QuotaExceeded, InstanceType: "g5.12xlarge"})
+	e.createCluster(t, "large", 1, onDemand+ofType+"g5.12xlarge, "+inZone+"us-east-1b")
+	e.Await(t, explain("large"), `need 48 vCPUs of the EC2 quota "Running On-Demand G and VT instances"`)
+	e.createCluster(t, "small", 1, onDemand+ofType+"g5.xlarge, "+inZone+"us-east-1b")
+	e.AwaitPods(t, workersOf("small"), 1, 0)
+	e.Expect(t, requestsOf("small", failure), "")
+	e.Run(t, "kubectl delete raycluster large")
 }
 
 func (e env) testQuota(t *testing.T) {
