@@ -124,6 +124,12 @@ expect-headline has no room for a g5.48xlarge
 create api
 pass 5m
 expect-bound api 2`},
+		{"the quota is named during a wait for cheaper nodes", `refuse @xlarge insufficient capacity
+refuse @2xlarge quota exceeded
+create first
+pass 1m
+expect-text pod/first times as much
+expect-text pod/first need 8 vCPUs of the EC2 quota`},
 		{"partial launches become rare", `vcpu-quota 20
 create train
 pass 6h

@@ -20,6 +20,9 @@ func (x *Explainer) unavailableCause(r *facts.Result) (c cause) {
 	case u.Shortage != nil:
 		c.text = message.Format("node group %s is sold out, and node group %s would cost %.1f times as much for as long as the workload runs",
 			u.Offer.Group.Name, u.Shortage.OnSale.Group.Name, float64(u.Shortage.Price)/float64(u.Shortage.Usual))
+		if needed := vcpusText(x.refusals(r, nil)); !needed.IsZero() {
+			c.text = message.Sentences(c.text.Then("Other nodes have exceeded the quota of the cloud account"), needed)
+		}
 	case u.Offer != nil:
 		c = refusalsCause(u, x.refusals(r, nil))
 		if c.text.IsZero() {
