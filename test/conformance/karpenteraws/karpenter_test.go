@@ -158,9 +158,7 @@ func (e env) testQuotaOfOneSize(t *testing.T) {
 func (e env) testQuota(t *testing.T) {
 	e.inject(t, fakeaws.Fault{Kind: fakeaws.QuotaExceeded, Allow: 2})
 	e.createCluster(t, "quota", 3, onDemand+inZone+"us-east-1b")
-	if status := e.Await(t, explain("quota"), "exceeded account quota"); !strings.Contains(status, "vCPUs") {
-		t.Errorf("the status does not say how many vCPUs the nodes need: %s", status)
-	}
-	e.Expect(t, requestsOf("quota", failure), "QuotaExceeded")
+	e.Await(t, explain("quota"), `vCPUs of the EC2 quota "Running On-Demand G and VT instances"`)
+	e.Expect(t, requestsOf("quota", failure)+" | sort -u", "QuotaExceeded") // Each size is refused separately.
 	e.AwaitPods(t, workersOf("quota"), 0, 3)
 }
