@@ -156,8 +156,8 @@ func (w *gangStatusWriter) write(ctx context.Context, s plan.Status) error {
 	if s.Reason == plan.Running { // The bind has an event of its own.
 		return nil
 	}
-	// An incomplete gang that has capacity for its remaining pods is starting normally, so it gets no warning.
-	isStarting := s.Reason == plan.GangIncomplete && !s.Obstacle.NeedsAction
+	// An incomplete gang that has capacity for its remaining pods, or whose pods are being replaced, is starting normally.
+	isStarting := s.Reason == plan.GangIncomplete && (!s.Obstacle.NeedsAction || s.Obstacle.AwaitsOldPods)
 	kind := "Warning"
 	if s.Reason == plan.WaitingForNodes || s.Reason == plan.WaitingForPreemption ||
 		s.Reason == plan.WaitingForVolumes || isStarting || !s.Pending() {

@@ -131,3 +131,20 @@ func TestDetailsOnPod(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingPodsAreAWarningUnlessOldOnesAreLeaving(t *testing.T) {
+	for want, obstacle := range map[string]plan.Obstacle{
+		"Warning": {NeedsAction: true},
+		"Normal":  {NeedsAction: true, AwaitsOldPods: true},
+	} {
+		events := record.NewFakeRecorder(10)
+		w := newGangStatusWriter(newEnvironment(Config{Events: events, Cache: state.New(&v1alpha1.Config{}), Now: time.Now}), nil)
+		pod := snapshot.ObjectRef{APIVersion: "v1", Kind: "Pod", Namespace: "ml", Name: "leader", UID: "u"}
+		if err := w.write(t.Context(), plan.Status{Gang: pod, Reason: plan.GangIncomplete, Obstacle: obstacle}); err != nil {
+			t.Fatal(err)
+		}
+		if got := <-events.Events; !strings.HasPrefix(got, want+" GangIncomplete") {
+			t.Errorf("%+v: got the event %q, want one of type %s", obstacle, got, want)
+		}
+	}
+}

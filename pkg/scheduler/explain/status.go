@@ -87,6 +87,7 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 	s.Reason, s.Message, s.NextAction, s.Advice, s.Background = r.Reason, t.message, t.nextAction, t.advice, t.background
 	s.Obstacle = r.Obstacle()
 	s.Obstacle.ExceedsAlone = t.exceedsAlone
+	s.Obstacle.AwaitsOldPods = r.Cause == facts.MissingPods && hasLeavingPods(g)
 	place := maxPlaces + 1
 	switch {
 	case t.reason != "":
@@ -137,6 +138,10 @@ func (x *Explainer) waitingStatus(o *facts.Outcome, g *gang.Info, s plan.Status)
 		}
 	}
 	return s
+}
+
+func hasLeavingPods(g *gang.Info) bool {
+	return g.StuckPod() == nil && slices.ContainsFunc(g.Members, func(p *snapshot.Pod) bool { return p.EvictionRequested || p.Terminating })
 }
 
 var volumeAdvice = message.Plain("Check the StorageClass and the events of the claim")
