@@ -59,6 +59,13 @@ func TestPlaygroundScreens(t *testing.T) {
 	p.click(t, budgetButton)
 	p.await(t, "the first suggestion", `document.querySelector(".changes li")?.innerText.includes("$15.37")`)
 	p.picture(t, "ui-workload", "#workload-changes")
+	const showsBackground = `document.getElementById("workload-answer").innerText.includes("cannot preempt")`
+	if evaluate[bool](t, p, showsBackground) {
+		t.Error("the background of the status is shown before anybody has asked for it")
+	}
+	p.execute(t, `document.querySelector(".background summary").click()`)
+	p.await(t, "the background", showsBackground)
+	p.picture(t, "background", "#workload-changes")
 	p.show(t, url, sharp)
 	p.click(t, firstButton)
 	for name, path := range map[string]string{

@@ -132,7 +132,7 @@ func TestFirstSuggestionHarmsNobody(t *testing.T) {
 		first.Setting != "kubectl annotate --overwrite queue research 'capmgr.io/scaling={maxHourlyCost: 15.37}'" {
 		t.Errorf("the first suggestion is %+v", first)
 	}
-	if overview.HarmOf(last) != overview.EvictsOthers || !last.Start.Before(first.Start) {
+	if overview.HarmOf(last) != overview.StopsOthers || !last.Start.Before(first.Start) {
 		t.Errorf("the last suggestion should be the faster one that evicts train, and is %+v", last)
 	}
 

@@ -49,11 +49,14 @@ const (
 	Harmless Harm = iota
 	DelaysOthers
 	EvictsOthers
+	StopsOthers
 )
 
 // HarmOf returns the worst that a change does to other workloads.
 func HarmOf(c Change) Harm {
 	switch {
+	case len(c.Stopped) > 0:
+		return StopsOthers
 	case len(c.Evicted) > 0:
 		return EvictsOthers
 	case len(c.Delayed) > 0:

@@ -114,13 +114,14 @@ func suggestion(c overview.Change) g.Node {
 		how = g.Group{h.P(g.Text(c.Where.String() + ".")), how}
 	case c.Setting == "" && len(c.Needs) > 0:
 		how = para("quiet", g.Text("Ask an administrator to make this change."))
-	case c.Harm == overview.EvictsOthers:
+	case c.Harm >= overview.EvictsOthers:
 		how = h.Details(h.Summary(g.Text("Show the command")), how)
 	}
 	harm := map[overview.Harm]g.Node{
 		overview.Harmless:     pill("good", "Harms nobody"),
 		overview.DelaysOthers: pill("warn", "Delays others"),
 		overview.EvictsOthers: pill("bad", "Evicts others"),
+		overview.StopsOthers:  pill("bad", "Stops others"),
 	}
 	return h.Li(
 		h.Div(h.P(h.B(g.Text(c.Name.String())), harm[c.Harm]),
