@@ -24,9 +24,10 @@ const replace = ({id, html}) => {
   if (busy(part)) return waiting.set(id, {id, html});
   waiting.delete(id);
   const focused = part.contains(document.activeElement) && keyOf(document.activeElement);
-  const unfolded = all('details[open]', part).map(d => d.textContent);
+  const foldOf = d => d.className || d.textContent; // A fold with a class stays open when its text changes.
+  const unfolded = all('details[open]', part).map(foldOf);
   part.outerHTML = html;
-  all('details', document.getElementById(id)).forEach(d => { d.open = unfolded.includes(d.textContent); });
+  all('details', document.getElementById(id)).forEach(d => { d.open = unfolded.includes(foldOf(d)); });
   opened.forEach(name => { const list = document.getElementById(name); if (list) show(list, true); });
   if (focused) all('a, button, summary, .map', document.getElementById(id)).find(e => keyOf(e) === focused)?.focus({preventScroll: true});
 };
