@@ -19,6 +19,9 @@ var (
 // These limit what planning the purchase for one job may cost. Like the limits of the obstacles, they leave about half as much again.
 const maxAllocationsPerPurchase, maxEvaluatedPerPurchase = 13_500, 1200
 
+// scale converts a limit for one job of the ordinary team. A search for victims looks at every node, so it may grow with the cluster.
+func (s teamSize) scale(limit int64) int64 { return limit * int64(s.gpus/ordinaryTeam.gpus) }
+
 // measure judges the example team by counts that do not depend on the processor. The times are only reported.
 func (s teamSize) measure(_ context.Context, b *bench) ([]measure, error) {
 	defer debug.SetGCPercent(debug.SetGCPercent(100))
@@ -35,20 +38,21 @@ func (s teamSize) measure(_ context.Context, b *bench) ([]measure, error) {
 	name := fmt.Sprintf("purchases for %d jobs", jobs)
 	out := []measure{
 		over(name, "CPU ms", 0, times),
-		perJob(name, "allocations", first.Allocations, jobs, maxAllocationsPerPurchase),
-		perJob(name, "evaluations", first.Evaluated, jobs, maxEvaluatedPerPurchase),
+		perJob(name, "allocations", first.Allocations, jobs, s.scale(maxAllocationsPerPurchase)),
+		perJob(name, "evaluations", first.Evaluated, jobs, s.scale(maxEvaluatedPerPurchase)),
 	}
 	for _, o := range team.Obstacles {
-		b.say("%s", o.Name)
 		t, idle, err := team.Waiting(s.gpus, s.waiting, o)
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", o.Name, err)
 		}
 		c, times := cycles(t, b.rounds)
+		allocations, evaluated := c.Allocations-idle.Allocations, c.Evaluated-idle.Evaluated
+		b.say("%s: %.0f ms, %d allocations and %d evaluations", o.Name, milli(c.Processor), allocations, evaluated)
 		out = append(out,
 			over(fmt.Sprintf("%s: a cycle with %d waiting jobs", o.Name, s.waiting), "CPU ms", 0, times),
-			perJob(o.Name, "allocations", c.Allocations-idle.Allocations, s.waiting, o.MaxAllocations),
-			perJob(o.Name, "evaluations", c.Evaluated-idle.Evaluated, s.waiting, o.MaxEvaluated))
+			perJob(o.Name, "allocations", allocations, s.waiting, s.scale(o.MaxAllocations)),
+			perJob(o.Name, "evaluations", evaluated, s.waiting, s.scale(o.MaxEvaluated)))
 	}
 	return out, nil
 }
