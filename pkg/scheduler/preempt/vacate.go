@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // Vacate evicts all work from as many nodes as the preemptor may empty, so that other nodes can be bought in their place. It considers the
@@ -29,7 +30,10 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 		return s.victims
 	}
 	s.round = onlyBorrowers
-	withinQuota := s.own.Guarantees(p.Request, nil)
+	isOwed := func(v *Victim) bool { // The quota of a common parent says nothing about the rights of its children.
+		own, _ := queue.Branches(s.own, s.Queues.Of(v.Gang.Queue))
+		return own == nil || s.own.Guarantees(p.Request, own.Parent)
+	}
 	isOnGPUNodes := func(v *Victim) bool {
 		return !slices.ContainsFunc(v.nodes, func(name string) bool {
 			n := c.Nodes.ByName[name]
@@ -37,7 +41,7 @@ func (c Cluster) Vacate(p Preemptor, isUseful func(*snapshot.Node) bool, counts 
 		})
 	}
 	allowed := func(v *Victim) bool {
-		return (withinQuota || v.Gang.Queue == p.Gang.Queue) && counts(v) && s.hasRight(v, contest{snapshot.GPU.Only(p.Request), isOnGPUNodes(v)})
+		return isOwed(v) && counts(v) && s.hasRight(v, contest{snapshot.GPU.Only(p.Request), isOnGPUNodes(v)})
 	}
 	isWork := func(p *snapshot.Pod) bool { return !p.BelongsToNode }
 	var sets []victimSet
