@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -132,6 +133,18 @@ func (s *search) costOf(v *Victim) cost {
 		c[brokenBudgets] = 1
 	}
 	return c
+}
+
+// TakesQuota reports whether the victims of a gang leave another queue with less than its GPU quota.
+func (c Cluster) TakesQuota(g *gang.Info, victims []*Victim) bool {
+	defer c.Journal.Rollback(c.Journal.Checkpoint())
+	for _, v := range victims {
+		if !c.Victims.IsEvicted(v.Pods[0]) {
+			c.Queues.Use(v.Gang, v.Request.Times(-1), v.Request)
+		}
+	}
+	s := c.newSearch(Preemptor{Gang: g})
+	return slices.ContainsFunc(victims, func(v *Victim) bool { return s.queuesBelowQuota(v, 0) > 0 })
 }
 
 // queuesBelowQuota counts the queues of a victim that are left with less than their GPU quota once they have lost some more thousandths of

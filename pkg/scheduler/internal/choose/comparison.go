@@ -52,7 +52,7 @@ func (pc *Pricer) keepIfCheaper(c *comparison, w rules.Way, found *facts.Result)
 		p := pc.priceOf(c, w, found)
 		savesBoot := w.Gentle && c.best.Reason == plan.WaitingForNodes
 		switch {
-		case w.Gentle, c.way.AsksAutoscaler: // The price does not decide, or its rates are only assumed.
+		case w.Gentle, c.way.AsksAutoscaler, p.differsInQuota(c.price): // The price does not decide, or its rates are only assumed.
 			c.choice = nil
 		case w.Exchanges:
 			c.choice = choiceBetween(p, c.price)
@@ -60,7 +60,7 @@ func (pc *Pricer) keepIfCheaper(c *comparison, w rules.Way, found *facts.Result)
 			c.choice = choiceBetween(c.price, p)
 		}
 		winsTie := p.total() == c.price.total() && rules.OnlyFree(w) && c.mayBeOutdated()
-		if p.total() >= c.price.total() && !winsTie && !savesBoot {
+		if !p.isBelow(c.price) && !winsTie && !savesBoot {
 			return false
 		}
 		c.price = p
@@ -143,13 +143,13 @@ func (pc *Pricer) anyWorkIsStranded() bool {
 	return *pc.hasStrandedWork
 }
 
-// exchangeMaySave reports whether the best way so far costs more than the boot that an exchange of nodes has to wait for.
+// exchangeMaySave reports whether the best way so far takes a quota, or costs more than the boot that an exchange of nodes has to wait for.
 func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
 	if c.best.Victims == nil || gainsLittle(refusal.Unavailable.Limit, c.item) {
 		return false
 	}
 	best := pc.priceBest(c, refusal)
-	return best.waiting+best.victims > c.rates.ofLoss(c.item.Request, c.rates.boot)
+	return best.takesQuota || best.waiting+best.victims > c.rates.ofLoss(c.item.Request, c.rates.boot)
 }
 
 // lacksRoom reports whether a purchase has failed because other nodes use up a scaling limit.

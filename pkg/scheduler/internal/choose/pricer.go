@@ -34,9 +34,25 @@ type price struct {
 	nodes float64
 	// victims is the work that others lose, and the cost of their restart.
 	victims float64
+
+	// evictsWork is true if running work is stopped and not moved. takesQuota is true if another queue then has less than its quota.
+	evictsWork, takesQuota bool
 }
 
 func (p price) total() float64 { return p.waiting + p.nodes + p.victims }
+
+// isBelow reports whether a way is better than another. As within one search for victims, keeping a quota goes before any amount.
+func (p price) isBelow(other price) bool {
+	if p.differsInQuota(other) {
+		return other.takesQuota
+	}
+	return p.total() < other.total()
+}
+
+// differsInQuota reports whether two ways both evict work, and only one of them takes a quota.
+func (p price) differsInQuota(other price) bool {
+	return p.evictsWork && other.evictsWork && p.takesQuota != other.takesQuota
+}
 
 // Rates converts time into dollars. All ways of a comparison use the rates of the first one that works, so that no way looks cheap only
 // because it runs on nodes without a price.
@@ -84,14 +100,17 @@ func (pc *Pricer) priceOf(c *comparison, w rules.Way, found *facts.Result) price
 		p.waiting = c.rates.ofLoss(item.Request, pc.timeToBoot(found))
 	}
 	var grace time.Duration
-	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
+	victims := slices.Concat(found.Victims, found.LaterVictims)
+	for _, v := range victims {
 		for _, pod := range v.Pods {
 			grace = max(grace, pod.TerminationGracePeriod())
 		}
 		if !v.IsUnused() {
 			pc.addVictim(&p, c, v, found.Relocated)
+			p.evictsWork = !found.Relocated
 		}
 	}
+	p.takesQuota = p.evictsWork && pc.Preemption.TakesQuota(item.Gang, victims)
 	p.waiting += scaling.WaitWeight * c.rates.Of(item.Request, grace)
 	if pc.rules.IsUrgent(item.Gang) {
 		p.waiting *= rules.UrgentWeight
