@@ -16,19 +16,45 @@ import (
 // A gang within its quota has its turn before the borrowers. That is not enough while minimum runtimes keep it waiting, because each new
 // borrower would bring a new one. Borrowers therefore may not start if that would delay such a gang, or have more work stopped for it.
 
-// HoldQuotas adds a hold for the first gang of each queue that is within its quota, and could start when some minimum runtimes have ended.
+// owner is a waiting gang within its quota that can start when some minimum runtimes have ended.
+type owner struct {
+	*queue.Item
+	// start is the earliest time at which it can start. The time at which it could have the cheapest victims would move on with each new
+	// borrower.
+	start time.Time
+	// stopped is the thousandths of GPUs that are evicted for it then.
+	stopped int64
+}
+
+// HoldQuotas adds a hold for each owner. The owners are tried one after the other, so that no two of them count on the same GPUs.
 func (ch *Chooser) HoldQuotas() {
 	if !ch.Queues.HasMinRuntimes {
 		return
 	}
+	owners := &waitingOwners{Chooser: ch, all: ch.findOwners()}
+	for k, o := range owners.all {
+		yieldsTo := func(item *queue.Item) bool {
+			r := ch.Outcome(o.Gang).Result
+			hasOtherObstacle, isTrial := r.Reason != "" && r.Protected == nil, !ch.Preemption.WaitsUntil.IsZero()
+			return r.Holds || hasOtherObstacle || isTrial || !ch.borrowsFrom(item, o.Item)
+		}
+		isTakenBy := func(found *facts.Result) bool { return owners.harmedBy(found)[k] }
+		ch.Holds.all = append(ch.Holds.all, hold{o.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
+	}
+}
+
+// findOwners returns the owners among the first gangs of each queue. It changes nothing.
+func (ch *Chooser) findOwners() (owners []owner) {
+	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	for _, q := range ch.Queues.All {
 		waiting := ch.Queues.Waiting(q.Name)
 		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
-			if ch.isOwner(item) && ch.holdQuota(item) {
-				break
+			if start, canStart := ch.earliestStart(item); canStart {
+				owners = append(owners, owner{item, start, stoppedGPUs(ch.takeAt(item, start))})
 			}
 		}
 	}
+	return owners
 }
 
 func (ch *Chooser) isOwner(item *queue.Item) bool {
@@ -37,37 +63,52 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	return isWithinQuota && (o == nil || !o.Result.Holds) && ch.Rules.Blocked(item) == nil
 }
 
-// holdQuota reports whether an owner has got a hold. The hold is for the earliest time at which the owner can start. The time at which it
-// could have the cheapest victims would move on with each new borrower.
-func (ch *Chooser) holdQuota(owner *queue.Item) bool {
-	ends := ch.Preemption.MinRuntimeEnds(owner.Gang)
-	if len(ends) == 0 {
-		return false
+// earliestStart returns when an item can start. It returns false unless the item is an owner.
+func (ch *Chooser) earliestStart(item *queue.Item) (time.Time, bool) {
+	if !ch.isOwner(item) {
+		return time.Time{}, false
 	}
-	startsAt := func(k int) bool { return ch.tryAt(owner, ends[k]).Holds }
-	if !startsAt(len(ends) - 1) {
-		return false
+	startsAt := func(at time.Time) bool {
+		defer ch.Journal.Rollback(ch.Journal.Checkpoint())
+		return ch.takeAt(item, at).Holds
 	}
-	start := ch.Now
-	if !ch.tryAt(owner, start).Holds {
-		start = ends[sort.Search(len(ends)-1, startsAt)]
+	ends := ch.Preemption.MinRuntimeEnds(item.Gang)
+	switch {
+	case len(ends) == 0 || !startsAt(ends[len(ends)-1]):
+		return time.Time{}, false
+	case startsAt(ch.Now):
+		return ch.Now, true
 	}
-	yieldsTo := func(item *queue.Item) bool {
-		o := ch.Outcome(owner.Gang).Result
-		hasOtherObstacle := o.Reason != "" && o.Protected == nil
-		endsInTime := item.Gang.ExpectedRuntime > 0 && !ch.Now.Add(item.Gang.ExpectedRuntime).After(start)
-		return o.Holds || hasOtherObstacle || endsInTime || !ch.borrowsFrom(item, owner)
+	return ends[sort.Search(len(ends)-1, func(k int) bool { return startsAt(ends[k]) })], true
+}
+
+// waitingOwners judges borrowers for all owners at once.
+type waitingOwners struct {
+	*Chooser
+	all []owner
+
+	// harmed says for each owner whether the last result that was judged harms it.
+	harmed []bool
+	last   *facts.Result
+	trials int
+}
+
+// harmedBy reports for each owner whether a borrower that has been charged would delay it, or have more work stopped for it. A declared
+// runtime excuses only the second, because the borrower keeps its minimum runtime if it overruns.
+func (w *waitingOwners) harmedBy(borrower *facts.Result) []bool {
+	if isHopeless := w.trials >= maxHoldTrials && slices.Contains(w.harmed, true); borrower == w.last || isHopeless {
+		return w.harmed
 	}
-	stopped, trials, isTaken := stoppedGPUs(ch.tryAt(owner, start)), 0, false
-	isTakenBy := func(*facts.Result) bool {
-		if trials++; trials <= maxHoldTrials || !isTaken {
-			then := ch.tryAt(owner, start)
-			isTaken = !then.Holds || stoppedGPUs(then) > stopped
+	w.last, w.harmed, w.trials = borrower, make([]bool, len(w.all)), w.trials+1
+	defer w.Journal.Rollback(w.Journal.Checkpoint())
+	runtime := borrower.Item.Gang.ExpectedRuntime
+	for k, o := range w.all {
+		if !w.Outcome(o.Gang).Result.Holds {
+			then, endsInTime := w.takeAt(o.Item, o.start), runtime > 0 && !w.Now.Add(runtime).After(o.start)
+			w.harmed[k] = !then.Holds || (stoppedGPUs(then) > o.stopped && !endsInTime)
 		}
-		return isTaken
 	}
-	ch.Holds.all = append(ch.Holds.all, hold{owner.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
-	return true
+	return w.harmed
 }
 
 // borrowsFrom reports whether an item that has been charged uses GPUs which an owner in another queue could reclaim.
@@ -76,10 +117,9 @@ func (ch *Chooser) borrowsFrom(item, owner *queue.Item) bool {
 	return item.Request.MilliGPU > 0 && item.Gang.Queue != owner.Gang.Queue && ch.Preemption.MayStop(owner, stake)
 }
 
-// tryAt returns what an item would get once the minimum runtimes up to some time have ended. It changes nothing.
-func (ch *Chooser) tryAt(item *queue.Item, at time.Time) facts.Result {
+// takeAt gives an item what it would get once the minimum runtimes up to some time have ended. The caller has to roll back.
+func (ch *Chooser) takeAt(item *queue.Item, at time.Time) facts.Result {
 	defer func(current *snapshot.Gang) { ch.Current, ch.Preemption.WaitsUntil = current, time.Time{} }(ch.Current)
-	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Preemption.WaitsUntil = at
 	return ch.Take(item, rules.Simple)
 }
