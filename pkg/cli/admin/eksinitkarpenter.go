@@ -113,7 +113,7 @@ func (o eksInit) configureNodePools(ctx context.Context, provider *karpenter.Pro
 	}
 	fmt.Fprint(o.out, nodePoolConfig(pools))
 	fmt.Fprintln(o.notes, "\ncapmgr will launch the GPU nodes for its workloads. Karpenter keeps adding nodes for Ray heads and other pods without GPUs.")
-	fmt.Fprintln(o.notes, version.WithLinks("\nSave the configuration as config.yaml, and install capmgr with it: see docs/nodes/karpenter.md."))
+	fmt.Fprintln(o.notes, version.WithLinks("\nSave the configuration as config.yaml, and install capmgr with it: see docs/start/install.md."))
 	return nil
 }
 
