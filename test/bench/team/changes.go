@@ -21,8 +21,9 @@ func liftLimits(_ *Team, c *v1alpha1.Config) {
 	c.Limits.MaxHourlyCost = new(1_000_000 * dollar)
 }
 
-func limitHourlyCost(t *Team, c *v1alpha1.Config) {
-	replaceLimits(c, v1alpha1.Scaling{MaxHourlyCost: new(dollar * v1alpha1.Dollars(t.share()) / 2)})
+// limitHourlyCost sets a budget that the queues have used up, even if they happen to have cheap nodes.
+func limitHourlyCost(_ *Team, c *v1alpha1.Config) {
+	replaceLimits(c, v1alpha1.Scaling{MaxHourlyCost: new(25 * dollar / 2)})
 }
 
 func spendMonthlyBudget(_ *Team, c *v1alpha1.Config) {
