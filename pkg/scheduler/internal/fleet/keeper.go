@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -109,7 +110,11 @@ func (kp *keeper) placeForRetry() {
 		until := kp.keptUntil(n.Node)
 		return until.IsZero() || kp.Now.Before(until)
 	}
+	least := kp.leastRefusedVCPUs()
 	for _, r := range kp.unavailable(endsSoon) {
+		if quota, vCPUs := refusedVCPUs(r); vCPUs > least[quota] { // Its empty nodes would use the quota that smaller work waits for.
+			continue
+		}
 		changes := len(kp.Nodes.Changes)
 		for _, item := range append([]*queue.Item{r.Item}, kp.turns.SkippedFor(r.Item.Gang)...) {
 			// Pods that join running ones keep the idle nodes of any domain, because a domain is chosen only for all pods together.
@@ -120,6 +125,28 @@ func (kp *keeper) placeForRetry() {
 		}
 		kp.noteKeptNodes(r.Unavailable, kp.Nodes.Changes[changes:])
 	}
+}
+
+// leastRefusedVCPUs returns, for each quota of the cloud account, the fewest vCPUs that any item waits for.
+func (kp *keeper) leastRefusedVCPUs() map[string]int {
+	least := map[string]int{}
+	for _, r := range kp.unavailable(func(u *scaling.Unavailable) bool { return u.Refused() != nil }) {
+		if quota, vCPUs := refusedVCPUs(r); vCPUs > 0 {
+			least[quota] = min(vCPUs, cmp.Or(least[quota], vCPUs))
+		}
+	}
+	return least
+}
+
+// refusedVCPUs returns the quota of the cloud account that has refused the nodes of a result, and how many vCPUs its pods need in all. That
+// is 0 if no quota is in the way.
+func refusedVCPUs(r *facts.Result) (quota string, vCPUs int) {
+	o := r.Unavailable.Refused()
+	if o == nil {
+		return "", 0
+	}
+	isOther := func(p *snapshot.Pod) bool { return p.Class != r.Unavailable.Pod.Class }
+	return o.Group.Quota.Name, o.RefusedVCPUs(slices.DeleteFunc(slices.Clone(r.Item.Pods), isOther))
 }
 
 // keptUntil returns when a node is no longer kept for a retry. It is zero if capmgr would not terminate the node anyway.
