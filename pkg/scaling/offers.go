@@ -22,6 +22,8 @@ type Offer struct {
 	Unavailable Unavailability
 	// Backoff is set if Unavailable is BackingOff.
 	Backoff Backoff
+	// HasLongPause is true if Until ends a pause of hours after the gang's own partial launches. A new gang would not have to await it.
+	HasLongPause bool
 	// Until is when the offer becomes available again by itself, or zero if that is unknown.
 	Until time.Time
 	// RetryAt is when a part of the offer becomes available before Until, or zero if none does.

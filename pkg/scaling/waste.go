@@ -125,6 +125,7 @@ func (p *Purchase) pausePartialOffers() {
 		}
 		if b.Until.After(o.Until) {
 			o.Backoff, o.Until = Backoff{*b.Partial, b.Until}, b.Until
+			o.HasLongPause = b.Until.Sub(b.Last) > longestShortPause
 		}
 	}
 	p.avoidFailedZones()

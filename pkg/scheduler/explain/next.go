@@ -83,6 +83,9 @@ func unavailableSteps(u *scaling.Unavailable) (action, advice message.Text) {
 	if !u.Offer.Begins.IsZero() {
 		return plainSteps("It starts when the reserved nodes are usable", "")
 	}
+	if u.Offer.HasLongPause {
+		return longPauseSteps(u.Offer)
+	}
 	return plainSteps("It starts when capacity is free or the node group can launch nodes again", refusalAdvice(u.Offer))
 }
 

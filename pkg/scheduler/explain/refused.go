@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 )
 
@@ -28,9 +29,19 @@ func (x *Explainer) addRefusal(g *gang.Info, r *facts.Result, s *plan.Status) {
 	if refusal.Cause == snapshot.QuotaExceeded {
 		s.Advice = message.Plain(raiseQuotaAdvice)
 	}
-	if next := refusal.NextHold(); x.Snapshot.Now.Before(next) {
-		s.NextAction = message.Format("capmgr asks again whenever there is room, and holds room for it from %s", x.clock(next))
+	if x.Snapshot.Now.Before(r.NextHold) {
+		s.NextAction = message.Format("capmgr asks again whenever there is room, and gives it another turn at %s", x.clock(r.NextHold))
 	}
+}
+
+// longPauseSteps is for a gang whose partial launches have become rare. capmgr would not notice for hours that their cause has gone.
+func longPauseSteps(o *scaling.Offer) (action, advice message.Text) {
+	resubmit := "To try at once, delete and resubmit the workload"
+	if o.Backoff.Cause == snapshot.QuotaExceeded {
+		resubmit = raiseQuotaAdvice + ". Once that is done, delete and resubmit the workload to try at once"
+	}
+	pause := "Earlier launches got only some of its nodes, so capmgr does not ask for all of them again before " + clock(o.Until)
+	return plainSteps(pause, resubmit)
 }
 
 // refusedNodesText says why a gang has had its turn in vain.

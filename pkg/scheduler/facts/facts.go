@@ -56,6 +56,8 @@ type Result struct {
 	Awaited *gang.Info   // Awaited is the gang for which room is held.
 	Queue   *queue.Queue // Queue is the queue that Cause is about, if any.
 
+	NextHold time.Time // NextHold is when room may be held again for a gang whose nodes the cloud has refused.
+
 	Claimants []string // Claimants has the queues that all claim to be the default queue of the namespace.
 
 	Err error // Err is an error of the fit check.

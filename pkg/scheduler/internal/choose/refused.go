@@ -44,6 +44,7 @@ func (hs *Holds) failedOffer(r *facts.Result) (*scaling.Offer, []*snapshot.Pod) 
 // wait for it. Neither does one for the lost pods of a running gang, whose room is kept on other grounds.
 func (hs *Holds) noteRefusal(r *facts.Result) {
 	g := r.Item.Gang
+	defer hs.noteNextHold(g)
 	if len(g.Running) > 0 {
 		return
 	}
@@ -60,6 +61,13 @@ func (hs *Holds) noteRefusal(r *facts.Result) {
 	}
 	refusal.Cause, refusal.Nodes, refusal.VCPUs = o.Backoff.Cause, o.NodesFor(pods), o.RefusedVCPUs(pods)
 	hs.Plan.Refusals = append(hs.Plan.Refusals, refusal)
+}
+
+// noteNextHold records the next turn of a refused gang for its status. The order of its queue can delay that turn beyond the pause.
+func (hs *Holds) noteNextHold(g *gang.Info) {
+	if o := hs.Outcomes[g]; o != nil && hs.refusalOf(g) != nil {
+		o.Result.NextHold = hs.holdsFrom(g)
+	}
 }
 
 // Canary is a node that is worth buying before a queue is emptied for a gang.
