@@ -43,9 +43,30 @@ func emptied(n *snapshot.Node) emptiedNode {
 // EmptyClusters yields one cluster for each node group that a gang could buy first, because the limits go further with some than with
 // others. It yields at least one.
 func EmptyClusters(s *snapshot.Snapshot, model *placement.Model, g *snapshot.Gang, pathOf func(string) []string) iter.Seq[*EmptyCluster] {
+	return emptyClusters(s, model, emptiedGroups(s, model, g), g.Queue, pathOf)
+}
+
+// CouldFitOnDemand reports whether some pods of a gang would have room in an EmptyCluster that buys no Spot nodes.
+func CouldFitOnDemand(s *snapshot.Snapshot, model *placement.Model, g *snapshot.Gang, pods []*snapshot.Pod) bool {
+	groups := slices.DeleteFunc(emptiedGroups(s, model, g), (*snapshot.NodeGroup).IsSpot)
+	for c := range emptyClusters(s, model, groups, g.Queue, s.Path) {
+		fits := true
+		for run := range placement.RunsOf(pods) {
+			fits = fits && c.Add(run[0], len(run))
+		}
+		if fits {
+			return true
+		}
+	}
+	return false
+}
+
+func emptyClusters(
+	s *snapshot.Snapshot, model *placement.Model, groups []*snapshot.NodeGroup, queue string, pathOf func(string) []string,
+) iter.Seq[*EmptyCluster] {
 	empty := &snapshot.Snapshot{
 		Now: s.Now, Queues: s.Queues, Limits: s.Limits, PurchaseLimits: s.PurchaseLimits, DefaultPurchaseLimits: s.DefaultPurchaseLimits,
-		NodeGroups: emptiedGroups(s, model, g),
+		NodeGroups: groups,
 	}
 	var nodes []emptiedNode
 	for _, n := range s.Nodes {
@@ -56,7 +77,7 @@ func EmptyClusters(s *snapshot.Snapshot, model *placement.Model, g *snapshot.Gan
 	return func(yield func(*EmptyCluster) bool) {
 		for first := range max(1, len(empty.NodeGroups)) {
 			c := &EmptyCluster{
-				snapshot: s, model: model, account: limits.NewAccount(empty, &journal.Journal{}, pathOf, &limits.Occupancy{}), queues: pathOf(g.Queue),
+				snapshot: s, model: model, account: limits.NewAccount(empty, &journal.Journal{}, pathOf, &limits.Occupancy{}), queues: pathOf(queue),
 				groups: slices.Concat(empty.NodeGroups[first:], empty.NodeGroups[:first]),
 				nodes:  slices.Clone(nodes), full: map[*snapshot.Pod]int{},
 			}

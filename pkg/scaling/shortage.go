@@ -13,8 +13,8 @@ import (
 
 // Most shortages last for minutes, whereas a node that costs several times as much may be kept for days.
 
-// longestShortage is how long after its first refusal a node group is worth waiting for.
-const longestShortage = time.Hour
+// LongestShortage is how long after its first refusal a node group is worth waiting for.
+const LongestShortage = time.Hour
 
 // Shortage says that the nodes on sale cost much more than sold-out ones of the same capacity type.
 type Shortage struct {
@@ -109,11 +109,11 @@ func (p *Purchase) shortageOn(pods []*snapshot.Pod, dearest *Offer, nodes []*Off
 func (p *Purchase) endOfWait(s *Shortage) time.Time {
 	refused := p.soldOutSince(s.SoldOut)
 	hours := p.gang.RuntimeOrGuess().Hours() * float64(s.Price-s.Usual) / (WaitWeight * float64(s.Usual))
-	if p.gang.StaysUp || hours > longestShortage.Hours() {
-		return refused.Add(longestShortage)
+	if p.gang.StaysUp || hours > LongestShortage.Hours() {
+		return refused.Add(LongestShortage)
 	}
 	wait := time.Duration(hours * float64(time.Hour)).Round(time.Second)
-	return times.Earliest(times.Latest(refused, p.gang.WaitingSince()).Add(wait), refused.Add(longestShortage))
+	return times.Earliest(times.Latest(refused, p.gang.WaitingSince()).Add(wait), refused.Add(LongestShortage))
 }
 
 // HasShortage reports whether any offer is sold out.

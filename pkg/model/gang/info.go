@@ -69,6 +69,10 @@ type PodSet struct {
 	SingleZone       bool
 	ExpectedRuntime  time.Duration
 	CheckpointTime   time.Duration
+
+	// These decide whether a gang takes Spot nodes, or waits for others.
+	SavesRegularly, Serves, MayRunAnyProgram bool
+	RestartObstacle                          snapshot.RestartObstacle
 }
 
 // Unit is a set of pods beyond the minimum that are scheduled together.
@@ -118,7 +122,7 @@ func New(g *snapshot.Gang) *Info {
 			hash += " " + g.Groups[k].Name
 		}
 		i.PodSet = unique.Make(PodSet{hash, i.Priority, i.NonPreemptible, i.LacksQuota, i.PodsHavePriority, i.NeverPreempts, i.SingleZone,
-			i.ExpectedRuntime, i.CheckpointTime})
+			i.ExpectedRuntime, i.CheckpointTime, i.CheckpointInterval > 0, i.Serves(), i.MayRunAnyProgram(), i.RestartObstacle})
 	}
 	for _, p := range i.Members {
 		switch {

@@ -62,6 +62,7 @@ type Explainer struct {
 	terminating     []*gang.Info // These gangs have terminating pods.
 	nodesTexts      map[nodesKey]message.Text
 	resultTexts     map[*facts.Outcome]*resultTexts
+	onDemandWaits   map[snapshot.GangID]OnDemandWait
 	requestedGroups map[snapshot.GangID][]string
 }
 

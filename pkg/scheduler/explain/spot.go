@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
@@ -49,6 +51,43 @@ func (x *Explainer) addSpotChoice(o *facts.Outcome, s *plan.Status) {
 	}
 }
 
+// OnDemandWait says why a gang waits although it could start on Spot nodes.
+type OnDemandWait int
+
+// These are the reasons.
+const (
+	WouldNotComeBack OnDemandWait = iota + 1 // An interruption would end its work for good.
+	WouldStartOver                           // An interruption would destroy its progress. This wait ends after scaling.LongestShortage.
+)
+
+// NoteOnDemandWait records that a gang passes over the Spot nodes on which it could start.
+func (x *Explainer) NoteOnDemandWait(g *gang.Info, why OnDemandWait) {
+	if x.onDemandWaits == nil {
+		x.onDemandWaits = map[snapshot.GangID]OnDemandWait{}
+	}
+	x.onDemandWaits[g.ID] = why
+}
+
+// addOnDemandWait says why a waiting gang does not take Spot nodes, and which setting would change that.
+func (x *Explainer) addOnDemandWait(o *facts.Outcome, s *plan.Status) {
+	remedy := "annotate it with " + v1alpha1.CheckpointIntervalAnnotation + " if it saves checkpoints"
+	switch x.onDemandWaits[o.ID] {
+	case WouldNotComeBack:
+		caution(s, "It takes no Spot nodes, because nothing would restart its work")
+		isUnsaved := func(grp snapshot.Subgroup) bool { return o.ResilienceOf(grp.Name, false) == gang.Unsaved }
+		if remedy = remedyForSpot(o.Gang); remedy == "" || slices.ContainsFunc(o.Groups, isUnsaved) {
+			remedy = selectSpot
+		}
+	case WouldStartOver:
+		caution(s, "After an hour of waiting, it takes Spot nodes, on which an interruption would make it start over")
+	default:
+		return
+	}
+	advise(s, message.Format("To let it have Spot nodes now, %s", remedy))
+}
+
+const selectSpot = "select them with a node selector"
+
 // remedyForSpot returns the setting that would let a gang have Spot nodes although nothing restarts its work now, or "" if there is none.
 func remedyForSpot(g *snapshot.Gang) string {
 	switch g.RestartObstacle {
@@ -57,7 +96,7 @@ func remedyForSpot(g *snapshot.Gang) string {
 	case snapshot.OperatorWouldFail:
 		return "set the restartPolicy of its replicas to OnFailure"
 	case snapshot.NoController, snapshot.UnknownController:
-		return "select them with a node selector"
+		return selectSpot
 	}
 	if g.MayRunAnyProgram() && !g.FailsIfStopped() {
 		return "annotate it with capmgr.io/tolerates-worker-loss if its programs survive the loss of a worker"

@@ -17,6 +17,8 @@ func (x *Explainer) statusOf(o *facts.Outcome, g *gang.Info) plan.Status {
 	s := x.outcomeStatus(o, g)
 	if s.Reason == plan.Running || s.Reason == plan.WaitingForNodes {
 		x.addSpotChoice(o, &s)
+	} else if !o.Result.Holds {
+		x.addOnDemandWait(o, &s)
 	}
 	addSafetyNet(g, &s)
 	if len(g.Running) > 0 && o.Eviction == nil {

@@ -43,6 +43,7 @@ func New(d *decision.Decision, ru *rules.Rules) *Chooser {
 	nf := &NodeFilter{Decision: d, rules: ru, promises: pr, wishes: wishes{finder: fi}}
 	if d.Nodes.HasSpot() {
 		nf.Shunned, d.Nodes.Shuns = map[*snapshot.Pod]shunned{}, nf.shuns
+		nf.fitOnDemand = map[podsOfQueue]bool{}
 	}
 	nf.watchOutdatedNodes()
 	return &Chooser{

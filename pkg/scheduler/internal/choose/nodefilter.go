@@ -28,6 +28,8 @@ type NodeFilter struct {
 	Shunned map[*snapshot.Pod]shunned
 	// ended is nil until justEnded needs it.
 	ended *[]*gang.Info
+	// fitOnDemand has the answers of couldEverFitOnDemand.
+	fitOnDemand map[podsOfQueue]bool
 }
 
 // shunned is a kind of node that a pod stays off.
@@ -110,6 +112,7 @@ func (nf *NodeFilter) chooseKinds(item *queue.Item) (savesMoney bool) {
 	roles := nf.rolesOf(item)
 	nf.shunSpot(item, roles)
 	nf.keepOwnMinimumOffSpot(item, roles)
+	nf.awaitOnDemand(item, roles)
 	return nf.shunEmptyOnDemand(item, roles)
 }
 
@@ -179,12 +182,11 @@ func (nf *NodeFilter) keepOwnMinimumOffSpot(item *queue.Item, roles map[string]s
 	}
 }
 
-// shunFrom keeps the roles off Spot nodes that are no more resilient than a level. A job that an interruption would fail never gives in
-// while its queue may buy on-demand nodes, and waits for these instead.
+// shunFrom keeps the roles off Spot nodes that are no more resilient than a level.
 func (nf *NodeFilter) shunFrom(level gang.Resilience, item *queue.Item, roles map[string]spotRole) {
 	nf.shun(item.Pods, noKind)
 	for _, p := range item.Pods {
-		if r := roles[p.Group]; r.resilience >= level || (r.HasBoth && !r.ListsSpotFirst && item.Gang.RefusesSpot()) {
+		if r := roles[p.Group]; r.resilience >= level {
 			nf.Shunned[p] = r.fears()
 		}
 	}
