@@ -51,7 +51,7 @@ func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBacko
 		if len(o.Zones) == 1 {
 			f.Zone = o.Zones[0]
 		}
-		return &PodSetBackoff{FailedPodSet: f, Until: nextCanary(o, false), AwaitsCanary: true}
+		return &PodSetBackoff{FailedPodSet: f, Until: nextCanary(o), AwaitsCanary: true}
 	}
 	for _, b := range PodSetBackoffs(g, m.Snapshot.Now) {
 		if b.PodSetHash == podSet {
@@ -62,25 +62,20 @@ func (m *Market) failedBefore(g *snapshot.NodeGroup, podSet string) *PodSetBacko
 }
 
 // pauseOf is like failedBefore for the purchase's gang. Equal gangs share a pause, but one that is newer than the last failure gets an
-// attempt of its own.
+// attempt of its own. A gang that runs pays for its other nodes while it waits, and a service is missed.
 func (p *Purchase) pauseOf(g *snapshot.NodeGroup) *PodSetBackoff {
 	b := p.failedBefore(g, p.gang.PodSetHash)
 	switch {
-	case b == nil:
-	case b.AwaitsCanary:
-		b.Until = nextCanary(g.Outage, p.isUrgent())
+	case b == nil || b.AwaitsCanary:
 	case p.gang.Created.After(b.Last):
 		return nil
-	case p.isUrgent():
+	case len(p.gang.Running) > 0 || p.gang.StaysUp:
 		if b.Until = times.Earliest(b.Until, b.Last.Add(longestShortPause)); !p.Snapshot.Now.Before(b.Until) {
 			return nil
 		}
 	}
 	return b
 }
-
-// isUrgent reports whether waiting costs much. A gang that runs pays for its other nodes while it waits, and a service is missed.
-func (p *Purchase) isUrgent() bool { return len(p.gang.Running) > 0 || p.gang.StaysUp }
 
 // WastedOffer returns an offer that pauses for the gang's largest pods because its instances have not served them, and those pods. The
 // offer is nil if there is none.
@@ -142,13 +137,8 @@ func (p *Purchase) repeatsWaste(pods []*snapshot.Pod, o Offer) bool {
 	return o.maxPurchase > 0 && o.Group == o.delivered && p.count()+leastNodes(gang.Sum(pods), o) > o.maxPurchase
 }
 
-// nextCanary returns when the next test of an outage is due. Expensive tests become rare, unless urgent work waits for them.
-func nextCanary(o *snapshot.Outage, isUrgent bool) time.Time {
-	pause := min(snapshot.FailedPodSet{Count: o.Count}.Pause(), longestShortPause)
-	if !isUrgent {
-		pause = max(pause, o.CostlyPause())
-	}
-	return o.Last.Add(pause)
+func nextCanary(o *snapshot.Outage) time.Time {
+	return o.Last.Add(min(snapshot.FailedPodSet{Count: o.Count}.Pause(), longestShortPause))
 }
 
 // BuyCanary returns the step that buys one node for a pod that waits for the end of an outage, if that is due. Each suitable node group
@@ -179,7 +169,7 @@ func (p *Purchase) BuyCanary(pod *snapshot.Pod) []plan.Step {
 		hasTurn := isCheap || !slices.ContainsFunc(offers, func(other Offer) bool {
 			return other.hasInstancesOf(o) && now.Sub(failedAt(other)) < snapshot.LongestWastePause
 		})
-		isDue := failedAt(o).IsZero() || (hasTurn && !now.Before(nextCanary(o.Group.Outage, p.isUrgent())))
+		isDue := failedAt(o).IsZero() || (hasTurn && !now.Before(nextCanary(o.Group.Outage)))
 		if isDue && w.take(p.queues, o, 1) == 1 {
 			w.purchase(refOfGroup(o.Group), "", o, 1)
 			break

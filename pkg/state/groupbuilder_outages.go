@@ -207,13 +207,8 @@ func (b *groupBuilder) outageOf(groups family, zone string, failures []bootFailu
 		if o == nil || b.isForgotten(o, groups, f.Last) {
 			o, count = &snapshot.Outage{First: f.created, ByGroup: map[string]time.Time{}}, 0
 		}
-		g := b.snapshot.NodeGroup(f.Group)
-		cost := snapshot.Dollars(float64(g.Price) * g.ProvisionTimeout.Hours())
 		if count++; !f.created.Before(o.Last) {
-			o.Count, o.Spent = o.Count+1, o.Spent+cost
-		}
-		if count == 1 || cost < o.TestCost {
-			o.TestCost = cost
+			o.Count++
 		}
 		o.Last, o.Group, o.Said, o.ByGroup[f.Group] = f.Last, f.Group, f.Said, f.Last
 		o.Zones = append(o.Zones, f.zones...)
@@ -230,7 +225,7 @@ func (b *groupBuilder) outageOf(groups family, zone string, failures []bootFailu
 // without failures means little unless some node has worked.
 func (b *groupBuilder) isForgotten(o *snapshot.Outage, groups family, at time.Time) bool {
 	if b.mayWorkSince(groups, "", 0, o.First) {
-		return at.Sub(o.Last) > o.CostlyPause()+launchFailureReset
+		return at.Sub(o.Last) > launchFailureReset
 	}
 	return at.Sub(o.Last) > wasteReset
 }

@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
@@ -53,10 +52,6 @@ func outage(o *snapshot.Outage, groups []string) finding {
 	if zones := strings.Join(o.Zones, ", "); zones != "" && !o.IsOfZone {
 		effect = message.Sentences(message.Format("Nodes have failed in %s", zones), effect)
 	}
-	pace := "about once an hour"
-	if hours := int(o.CostlyPause().Round(time.Hour).Hours()); hours > 1 {
-		pace = fmt.Sprintf("about every %d hours because of its price, or once an hour for a service or a running workload", hours)
-	}
 	return finding{
 		Class:  Broken,
 		Since:  o.First,
@@ -64,6 +59,6 @@ func outage(o *snapshot.Outage, groups []string) finding {
 		Effect: effect,
 		Help: help.Then("capmgr still terminates empty nodes. To keep them, raise scaleDownAfterIdle, or annotate them with %s=true",
 			v1alpha1.ScaleDownDisabledAnnotation),
-		Action: message.Plain("While workloads wait, capmgr tries a single node " + pace),
+		Action: message.Plain("While workloads wait, capmgr tries a single node about once an hour"),
 	}
 }

@@ -47,8 +47,6 @@ type Outage struct {
 	First, Last time.Time
 	// Count is the number of failures in a row. Purchases that were under way together count once.
 	Count int
-	// Spent is what one node of each of these failures has cost, and TestCost is the least of those amounts.
-	Spent, TestCost Dollars
 	// ByGroup has the last failure of each node group that has had its turn.
 	ByGroup map[string]time.Time
 	// Zones lists the zones in which nodes have failed, sorted by name.
@@ -58,19 +56,4 @@ type Outage struct {
 	// Group is the node group of the last failure, and Said is its cause.
 	Group string
 	Said  Quotation
-}
-
-const (
-	// freeTestBudget is what the tests of an outage may cost before their price matters. Most outages are over by then.
-	freeTestBudget Dollars = 20_000_000
-	// hourlyTestBudget is what they may cost in each hour after that. Both together keep a weekend below $50.
-	hourlyTestBudget Dollars = 400_000
-)
-
-// CostlyPause returns how long after Last the next test becomes affordable, or 0 as long as the tests have cost little.
-func (o *Outage) CostlyPause() time.Duration {
-	if o.Spent < freeTestBudget {
-		return 0
-	}
-	return min(time.Duration(60*o.TestCost/hourlyTestBudget)*time.Minute, LongestWastePause)
 }

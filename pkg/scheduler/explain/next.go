@@ -139,8 +139,7 @@ func backOffSteps(r *facts.Result) (action, advice string) {
 		return "It starts when other capacity is free or capmgr buys such nodes again",
 			"Check the events of the failed pods, and the kubelet and device plugin of their nodes"
 	case r.Unavailable.Failed.AwaitsCanary:
-		return "capmgr tries a single node again from " + clock(r.Unavailable.Failed.Until) +
-				", and buys the others when one works or the node class changes",
+		return "capmgr tries a single node about once an hour, and buys the others when one works or the node class changes",
 			"Check why the nodes of " + failedNodes(r.Unavailable.Failed.FailedPodSet) + " do not become usable"
 	case r.Unavailable.Failed.TimedOut:
 		return "capmgr does not buy such nodes again before " + clock(r.Unavailable.Failed.Until),
