@@ -89,7 +89,7 @@ type shape struct {
 }
 
 func shapeOf(p *snapshot.Pod) shape {
-	s := shape{class: p.Class, request: p.Request, gpus: int(p.Sharing.Count), gpuMemory: p.Sharing.Memory}
+	s := shape{class: p.Class, request: p.Request, gpus: p.Sharing.Count, gpuMemory: p.Sharing.Memory}
 	if p.Class == "" || p.NeedsPerNodeCheck || len(p.Claims) > 0 || p.DeviceError != "" {
 		s.pod = p
 	}

@@ -60,7 +60,7 @@ func backoffInAllZones(g *snapshot.NodeGroup, now time.Time) (first scaling.Back
 	return first
 }
 
-// isRefusedAtItsTurn reports whether a gang waits for a limit, but would have started if the cloud had had its nodes.
+// isRefusedAtItsTurn reports whether a gang waits for a limit, but would have started if the cloud had launched its nodes.
 func (f *finder) isRefusedAtItsTurn(w waiter) bool {
 	r, reason := f.Snapshot.RefusalOf(w.Gang), w.status.Reason
 	waitsForLimit := reason == plan.WaitingForQuota || reason == plan.ScalingLimitReached || reason == plan.BudgetExceeded

@@ -59,7 +59,7 @@ func TestFormerTracesAreAccepted(t *testing.T) {
 func TestWrongCellBesideLaterColumnsIsAnError(t *testing.T) {
 	for in, want := range map[string]string{
 		"gpus_per_pod\na,0,60,8,4\nb,0,60,4,8\n":         "line 3: gpus_per_pod: must divide gpus",
-		" GPUs_per_Pod\na,0,60,8,4\nb,0,60,4,8\n":        "line 3: gpus_per_pod: must divide gpus",
+		"GPUs_per_Pod \na,0,60,8,4\nb,0,60,4,8\n":        "line 3: gpus_per_pod: must divide gpus",
 		"checkpoint_s\na,0,60,1,never\n":                 "line 2: checkpoint_s: must be seconds",
 		"checkpoint_interval_s\na,0,60,1,5\n,0,60,1,5\n": "line 3: job: must not be empty",
 	} {
