@@ -263,7 +263,7 @@ func (j *Judge) CheckRest(p *plan.Plan) error {
 
 // demand returns a question for the nodes that some pods of a gang may certainly use or buy.
 func (c *cluster) demand(g *gang, pods, staying []*pod) question {
-	return question{pods: pods, staying: staying, buyer: c.asBuyer(g), allows: c.isOpenTo}
+	return question{pods: pods, staying: staying, buyer: c.asBuyer(g), allows: c.isOpenTo, shunsSpot: c.mayAwaitOnDemand(g)}
 }
 
 // checkStarts reports a violation if a gang does not have its whole minimum although it could have it. For a partly running gang,

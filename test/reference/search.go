@@ -18,6 +18,8 @@ type question struct {
 
 	// allows reports whether a pod may go to a node. If it is nil, pods may use all nodes that are usable now.
 	allows func(*pod, *node) bool
+	// shunsSpot is true if the pods may neither use nor buy Spot nodes.
+	shunsSpot bool
 	// accepts may rule out an answer, or the beginning of one. It may be nil.
 	accepts func(placement) bool
 	// chosenGPUs has the shared GPUs that some pods must take if they go to the same node.
@@ -261,6 +263,9 @@ func (s *search) nodesFor(p *pod) []*node {
 	added := s.placed.newNodes()
 	nodes = append(nodes, added...)
 	for _, g := range s.groups() {
+		if s.shunsSpot && isSpot(g) {
+			continue
+		}
 		count := len(slices.DeleteFunc(slices.Clone(added), func(n *node) bool { return n.group != g }))
 		if count >= s.roomIn(g, s.placed) {
 			continue
@@ -275,6 +280,9 @@ func (s *search) nodesFor(p *pod) []*node {
 }
 
 func (q question) mayUse(p *pod, n *node) bool {
+	if q.shunsSpot && isSpot(n.group) {
+		return false
+	}
 	if q.allows != nil {
 		return n.usable && q.allows(p, n)
 	}
