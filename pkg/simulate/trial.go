@@ -167,6 +167,7 @@ func (s *ClusterSnapshot) WithoutLimits(config *v1alpha1.Config) (*ClusterSnapsh
 // follow simulates until some gangs run, nothing more can happen, or ctx is done.
 func (w *World) follow(ctx context.Context, gangs map[snapshot.GangID]bool) (*trial.Trial, error) {
 	t := &observed{began: w.Now, forecast: NewForecast(w), gangs: gangs, out: &trial.Trial{Time: w.Now}}
+	t.costs = map[snapshot.GangID]snapshot.Dollars{}
 	t.forecast.Applied = func(p *plan.Plan) {
 		t.applied(p)
 		t.warnOfSelectors(w.Decided(), p)
@@ -204,6 +205,9 @@ type observed struct {
 	needsAutoscaler bool
 	// startedGangs is how many of the gangs have started without waiting for an unknown end.
 	startedGangs int
+	// costs has what each gang costs in its declared runtime. lacksRuntime is true if one of them declares none.
+	costs        map[snapshot.GangID]snapshot.Dollars
+	lacksRuntime bool
 	// statuses come from the last plan.
 	statuses []*plan.Status
 }
@@ -319,20 +323,22 @@ func (t *observed) finish() {
 	t.setCost(s)
 }
 
-// setCost sets what the gangs cost with the pods that they have now.
+// setCost sets what the gangs cost with the pods that they have now. The total includes those that have ended in the meantime.
 func (t *observed) setCost(s *snapshot.Snapshot) {
 	t.out.HourlyCost = 0
 	var total snapshot.Dollars
-	isDeclared, tariff, commitments := true, billing.NewTariff(s), limits.NewCommitments(s, nil)
+	tariff, commitments := billing.NewTariff(s), limits.NewCommitments(s, nil)
 	for _, id := range slices.Sorted(maps.Keys(t.gangs)) {
 		if g := s.Gang(id); g != nil {
 			for _, p := range g.Members {
 				t.out.HourlyCost += v1alpha1.Dollars(tariff.HourlyCharge(p))
 			}
-			total, isDeclared = total+commitments.CostOf(g), isDeclared && g.ExpectedRuntime > 0
+			t.costs[id] = max(t.costs[id], commitments.CostOf(g))
+			t.lacksRuntime = t.lacksRuntime || g.ExpectedRuntime == 0
 		}
+		total += t.costs[id]
 	}
-	if isDeclared && !t.out.StartsInPart {
+	if !t.lacksRuntime && !t.out.StartsInPart {
 		const cent = v1alpha1.Dollar / 100
 		t.out.TotalCost = (v1alpha1.Dollars(total) + cent/2) / cent * cent
 	}

@@ -136,6 +136,23 @@ It would start in about 54m, when job/default/sweep ends, by its expected runtim
   Sooner    in about 4m if the limits allowed 2 x g5-xlarge for $2.012/h
 `,
 		},
+		"one workload ends before the other starts": {
+			new:      job("first", "research", "4", "30m") + "\n---\n" + job("second", "research", "4", "2h"),
+			exitCode: 1,
+			want: `
+It would start in about 34m, when job/default/first ends, by its expected runtime.
+
+  Now       job/default/first: WaitingForNodes: ...
+  Queue     research, with priority 50, preemptible
+  Now       job/default/second: ScalingLimitReached: ...
+            ...
+  Queue     research, with priority 50, preemptible
+  Launches  4 x g5-xlarge for $4.024/h
+  Costs     $4.024/h while it runs, its part of the nodes that it uses
+  Total     $10.06 in its declared runtime
+  Sooner    in about 4m if the limits allowed 8 x g5-xlarge for $8.048/h
+`,
+		},
 		"end is not known": {
 			running:  []string{job("sweep", "research", "4", "")},
 			new:      job("train", "research", "2", "1h"),
