@@ -38,6 +38,22 @@ func TestSimulateWithoutTheLimitsOfAQueue(t *testing.T) {
 	}
 }
 
+func TestSimulateWithoutTheLimitOfANodePool(t *testing.T) {
+	trace := tempFile(t, "job,submit_s,duration_s,gpus\na,0,7200,2\nb,0,7200,2\n")
+	pool := tempFile(t, `---
+apiVersion: karpenter.sh/v1
+kind: NodePool
+metadata: {name: gpu}
+spec:
+  limits: {nvidia.com/gpu: 2}
+  template:
+    spec:
+      nodeClassRef: {group: karpenter.k8s.aws, kind: EC2NodeClass, name: gpu}
+      requirements: [{key: node.kubernetes.io/instance-type, operator: In, values: [g5.xlarge]}]
+`)
+	prints(t, "simulate --trace "+trace+" -f "+pool, "which changed its result: limits.nvidia.com/gpu of NodePool gpu")
+}
+
 func TestSimulateAsksForAConfiguration(t *testing.T) {
 	prints(t, "simulate --trace ../../../docs/simulate/teams.csv", "--config", "--snapshot")
 }

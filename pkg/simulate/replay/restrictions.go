@@ -10,6 +10,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
 // restriction is a kind of setting that only capmgr obeys. The function removes it from a replay, and says where it was set.
@@ -29,6 +30,7 @@ var restrictions = []restriction{
 	scalingField("nodeGroups", func(s *v1alpha1.Scaling) { s.NodeGroups, s.TiedNodeGroups = nil, nil }),
 	scalingField("spotPolicy", func(s *v1alpha1.Scaling) { s.SpotPolicy = "" }),
 	missingScaling,
+	providerLimits,
 	queueSetting("the monthly budget", func(q *queuev2.Queue) { delete(q.Annotations, v1alpha1.MaxMonthlyCostAnnotation) }),
 	queueSetting("the annotation "+v1alpha1.ScalingAnnotation, func(q *queuev2.Queue) {
 		if q.Annotations[v1alpha1.ScalingAnnotation] != "" {
@@ -69,6 +71,25 @@ func missingScaling(r *Replay) []string {
 	}
 	r.Config.Defaults.Scaling = &v1alpha1.Scaling{}
 	return []string{"the lack of defaults.scaling"}
+}
+
+// providerLimits is the restriction by the limits of NodePools.
+func providerLimits(r *Replay) (places []string) {
+	limited := r.Groups
+	for _, g := range limited() {
+		for _, l := range g.Limits {
+			places = append(places, l.Name)
+		}
+	}
+	r.Groups = func() map[string]*simulate.Group {
+		groups := limited()
+		for _, g := range groups {
+			g.Limits = nil
+		}
+		return groups
+	}
+	slices.Sort(places)
+	return slices.Compact(places)
 }
 
 func queueSetting(name string, remove func(*queuev2.Queue)) restriction {
