@@ -1,7 +1,6 @@
 package explain
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -180,7 +179,10 @@ func (x *Explainer) placeOf(g *gang.Info) int {
 		places = make([]*gang.Info, 0, maxPlaces)
 		for _, waiting := range x.Queues.Waiting(g.Queue) {
 			// A gang that was not tried is equal to the last one that has found no capacity, and waits for the same reason.
-			o := cmp.Or(x.Outcomes[waiting.Gang], failed)
+			o := x.Outcomes[waiting.Gang]
+			if o == nil || o.Result.Reason == "" { // A claim that has failed leaves no result.
+				o = failed
+			}
 			if o != nil && o.Result.Holds {
 				continue
 			}
