@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -70,7 +69,7 @@ func (x *Explainer) NoteOnDemandWait(g *gang.Info, why OnDemandWait) {
 
 // addOnDemandWait says why a waiting gang does not take Spot nodes, and which setting would change that.
 func (x *Explainer) addOnDemandWait(o *facts.Outcome, s *plan.Status) {
-	remedy := "annotate it with " + v1alpha1.CheckpointIntervalAnnotation + " if it saves checkpoints"
+	remedy := "annotate it with capmgr.io/checkpoint-interval if it saves checkpoints"
 	switch x.onDemandWaits[o.ID] {
 	case WouldNotComeBack:
 		caution(s, "It takes no Spot nodes, because nothing would restart its work")
