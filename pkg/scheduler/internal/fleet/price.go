@@ -129,7 +129,9 @@ func (rn *renewer) obstacleOfPrice(r *renewal, t *trial) plan.NodeObstacle {
 
 // costsNothingMore reports whether a destination would be billed without the renewal too. A node whose last pods are leaving would not be.
 func (rn *renewer) costsNothingMore(n *placement.Node, r *renewal) bool {
-	keepsNode := func(p *snapshot.Pod) bool { return (!p.BelongsToNode || p.BlocksNodeRemoval != "") && !p.GoesSoon() }
+	keepsNode := func(p *snapshot.Pod) bool {
+		return (!p.BelongsToNode || p.BlocksNodeRemoval != "") && !p.GoesSoon() && !rn.Victims.IsEvicted(p)
+	}
 	isInUse := slices.ContainsFunc(n.Pods, keepsNode) || slices.Contains(r.emptied, n.Node)
 	return isInUse || (r.buysNothing() && rn.Market.Limits.IsPaidAnyway(n))
 }
