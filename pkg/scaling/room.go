@@ -58,15 +58,23 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 
 // VacatedNodes is like EmptyNodes, but returns the nodes that will only be empty once the pods for which isLeaving is true have gone.
 func (m *Market) VacatedNodes(inUse func(name string) bool, isLeaving func(*snapshot.Pod) bool) (nodes []EmptyNode) {
-	s, drained := m.Snapshot, m.Nodes.DrainedByName()
+	s, drained := m.Snapshot, map[string]*snapshot.Node{}
+	for name, n := range m.Nodes.DrainedByName() {
+		drained[name] = n.Node
+	}
+	for _, n := range m.Nodes.Notable { // A node that is about to be interrupted is not usable, but its end frees room as well.
+		if n.Interruption != "" {
+			drained[n.Name] = n
+		}
+	}
 	stays := func(p *snapshot.Pod) bool { return !isLeaving(p) && (!p.BelongsToNode || p.BlocksNodeRemoval != "") }
 	for _, g := range s.NodeGroups {
 		for _, i := range g.Instances {
 			n := drained[i.Node]
-			if n == nil || !n.IdleSince.IsZero() || slices.ContainsFunc(n.Pods, stays) || inUse(i.Node) || !m.MayGiveWay(n.Node) {
+			if n == nil || !n.IdleSince.IsZero() || slices.ContainsFunc(n.Pods, stays) || inUse(i.Node) || !m.MayGiveWay(n) {
 				continue
 			}
-			if m.Limits.IsCharged(n.Node) {
+			if m.Limits.IsCharged(n) {
 				nodes = append(nodes, EmptyNode{i, g, false})
 			}
 		}
