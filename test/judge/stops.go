@@ -119,6 +119,15 @@ func (s *stop) isOnItsNodes(p *pod) bool {
 	return slices.ContainsFunc(s.pods, func(stopped *pod) bool { return stopped.Spec.NodeName == p.Spec.NodeName })
 }
 
+// isBackOnTheSameNodes reports whether a victim has neither got nor left a node. Packing it onto fewer of its nodes is a move.
+func (s *stop) isBackOnTheSameNodes() bool {
+	started := s.started[s.victim]
+	hasLeft := func(stopped *pod) bool {
+		return !slices.ContainsFunc(started, func(p *pod) bool { return p.Spec.NodeName == stopped.Spec.NodeName })
+	}
+	return s.isBack() && !slices.ContainsFunc(s.pods, hasLeft) && !slices.ContainsFunc(started, func(p *pod) bool { return !s.isOnItsNodes(p) })
+}
+
 func (j *Guarantees) judgeStop(s *stop) {
 	isMovedAside := s.isBack() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
 	hasBeenUnlucky := func(w *workload) bool {
@@ -145,7 +154,7 @@ func (j *Guarantees) checkMove(s *stop) {
 		return
 	}
 	switch {
-	case s.isBack() && !slices.ContainsFunc(s.started[w], func(p *pod) bool { return !s.isOnItsNodes(p) }):
+	case s.isBackOnTheSameNodes():
 		j.violated(OwnQuota, "a stop is needless", "%s is back on its nodes after %s, and no work with a right to them has started", w.GetName(), when)
 	case !s.isBack() && !j.health.obstacleAt.After(s.after.Now):
 		j.violated(OwnQuota, "work is stopped without a right", "%s was stopped %s ago, and no work with a right to its GPUs has started", w.GetName(), when)
