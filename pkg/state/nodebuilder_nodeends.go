@@ -8,7 +8,6 @@ import (
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
-	"github.com/capmgr/capmgr/pkg/state/memory"
 )
 
 // drainTime is how much earlier capmgr evicts the pods from an instance that the cloud is going to take back.
@@ -97,7 +96,7 @@ func (b *nodeBuilder) replacementNotice(n *snapshot.Node, m member) string {
 	due := m.outdatedAt
 	for _, g := range b.last.gangs {
 		// The node may have been emptied for a gang. If it were terminated now, that gang's victims would have been evicted for nothing.
-		if claimed := g.VictimsEvictedAt.Add(memory.VictimCapacityReservation); claimed.After(due) {
+		if claimed := g.VictimsEvictedAt.Add(snapshot.VictimCapacityReservation); claimed.After(due) {
 			due = claimed
 		}
 	}

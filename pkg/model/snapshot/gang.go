@@ -153,9 +153,12 @@ type End struct {
 	At    time.Time // At is zero if the owner's status has no time.
 }
 
+// VictimCapacityReservation is how long a gang has a claim to the capacity of its victims.
+const VictimCapacityReservation = 10 * time.Minute
+
 // GangHistory is what has happened to a gang.
 type GangHistory struct {
-	// VictimsEvictedAt is when other pods were last evicted for the gang. It is zero unless that was recent.
+	// VictimsEvictedAt is when other pods were last evicted for the gang. It is zero again after VictimCapacityReservation.
 	VictimsEvictedAt time.Time
 	// Preemptions counts the preemptions for the gang that had no effect. They are forgotten an hour after the last one.
 	Preemptions int

@@ -20,13 +20,9 @@ type Preemption struct {
 	Attempts int       `json:"attempts"`
 }
 
-const (
-	// VictimCapacityReservation is how long a gang has a claim to the capacity of its victims.
-	VictimCapacityReservation = 10 * time.Minute
-	// preemptionWindow is the time within which several evictions for a gang count as one preemption. Some victims leave only when they
-	// have finished their work, or at a second attempt.
-	preemptionWindow = time.Minute
-)
+// preemptionWindow is the time within which several evictions for a gang count as one preemption. Some victims leave only when they have
+// finished their work, or at a second attempt.
+const preemptionWindow = time.Minute
 
 // pause returns how long the preemptions of a gang count against it. It grows from the second one on, because a gang that can never
 // start, for example because a policy refuses its bindings, would otherwise keep its victims from ever finishing.
@@ -81,7 +77,7 @@ func (m *Memory) setPreemption(g *snapshot.Gang, isBefore func(time.Time) bool) 
 		delete(m.Preemptions, g.ID)
 		return
 	}
-	if isBefore(p.At.Add(VictimCapacityReservation)) {
+	if isBefore(p.At.Add(snapshot.VictimCapacityReservation)) {
 		g.VictimsEvictedAt = p.At
 	}
 	if isBefore(p.At.Add(p.pause())) {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
@@ -38,6 +39,7 @@ func (ru *Rules) ClaimOf(g *gang.Info) Claim {
 	case ru.Replacements[g]:
 		return Moved
 	case !g.VictimsEvictedAt.IsZero():
+		ru.RequeueAt(g.VictimsEvictedAt.Add(snapshot.VictimCapacityReservation)) // Its nodes may then be used or terminated.
 		return Vacated
 	case !g.Ray.ResumedAt.IsZero() && !g.HasMinimum:
 		return resumed

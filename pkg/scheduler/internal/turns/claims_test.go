@@ -42,3 +42,14 @@ func TestPartOfGangAboveLoweredLimit(t *testing.T) {
 		}
 	}
 }
+
+// A simulation decides only when something happens, so it would keep the vacated nodes of a gang that does not start.
+func TestDecisionIsRepeatedWhenVacatedCapacityIsFreed(t *testing.T) {
+	c := decidetest.New(t)
+	c.AddQueue("q", "", decidetest.Unlimited, decidetest.Unlimited)
+	const left = time.Second
+	c.AddGang("preemptor", "q", 50, 1, 1).VictimsEvictedAt = decidetest.Noon.Add(left - snapshot.VictimCapacityReservation)
+	if got, want := c.Decide().RequeueAt, decidetest.Noon.Add(left); !got.Equal(want) {
+		t.Errorf("the next decision is at %v, want %v", got, want)
+	}
+}
