@@ -6,6 +6,10 @@ import (
 	"slices"
 	"sort"
 	"time"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/configured"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // These limits keep a replay within about ten minutes.
@@ -54,7 +58,7 @@ func (r *Replay) affordableJobs() int {
 	}
 	cluster, slots := roughCluster{gpus: r.mostGPUs(pools)}, float64(pools[0].slots)
 	lines, whole, total := map[lineKey]bool{}, r.wholeBacklog(), 0.0
-	limited, offers := limitedQueues{replay: r, byName: map[string]*limitedQueue{}}, 0
+	limited, offers := r.limitedQueues(), 0
 	for _, g := range r.groups() {
 		offers += max(1, len(g.Zones))
 	}
@@ -62,7 +66,7 @@ func (r *Replay) affordableJobs() int {
 		lines[r.lineOf(j)] = true
 		waiting := min(cluster.start(j), whole+max(frontJobs, minFrontJobs*len(lines)))
 		effort := effortPerJob + float64(cluster.used)*(1/slots+effortPerGPU) + float64(waiting)*effortPerWaitingJob
-		effort += float64(offers*effortPerOffer + min(limited.start(j), len(lines))*effortPerLimitedLine)
+		effort += float64(offers*effortPerOffer + min(limited.start(j, r.queueOf(j)), len(lines))*effortPerLimitedLine)
 		if j.Expected > 0 {
 			effort *= runtimesFactor
 		}
@@ -75,11 +79,23 @@ func (r *Replay) affordableJobs() int {
 	return len(r.Jobs)
 }
 
-// limitedQueues estimates the backlog of the queues for which the configuration sets maxGPUs.
+// limitedQueues estimates the backlog of the queues that have a maxGPUs.
 type limitedQueues struct {
-	replay  *Replay
+	// settings has only the queues and their scaling limits.
+	settings *snapshot.Snapshot
+	// byName is keyed by the queue that sets the limit.
 	byName  map[string]*limitedQueue
 	waiting int
+}
+
+func (r *Replay) limitedQueues() *limitedQueues {
+	s := &snapshot.Snapshot{}
+	configured.AddLimits(s, r.Config)
+	for _, q := range r.queues() {
+		s.Queues = append(s.Queues, &snapshot.Queue{Name: q.Name, Parent: q.Spec.ParentQueue, Scaling: configured.AnnotatedLimits(q.Annotations, nil)})
+	}
+	slices.SortFunc(s.Queues, func(a, b *snapshot.Queue) int { return cmp.Compare(a.Name, b.Name) })
+	return &limitedQueues{settings: s, byName: map[string]*limitedQueue{}}
 }
 
 type limitedQueue struct {
@@ -87,21 +103,22 @@ type limitedQueue struct {
 	waiting int
 }
 
-// start starts a job within the limit of its queue, and returns how many jobs have been waiting in all such queues.
-func (all *limitedQueues) start(j Job) (waiting int) {
-	config, name := all.replay.Config, all.replay.queueOf(j)
-	scaling := cmp.Or(config.Queues[name].Scaling, config.Defaults.Scaling)
-	if scaling == nil || scaling.MaxGPUs == nil {
-		return all.waiting
+// start starts a job within the nearest limit of its queue, and returns how many jobs have been waiting in all such queues.
+func (all *limitedQueues) start(j Job, queue string) (waiting int) {
+	for l := range limits.SettingsOf(all.settings, all.settings.Path(queue)) {
+		if l.MaxGPUs == nil {
+			continue
+		}
+		q := all.byName[l.Queue]
+		if q == nil {
+			q = &limitedQueue{roughCluster: roughCluster{gpus: int(*l.MaxGPUs)}}
+			all.byName[l.Queue] = q
+		}
+		all.waiting -= q.waiting
+		q.waiting = q.start(j)
+		all.waiting += q.waiting
+		break
 	}
-	q := all.byName[name]
-	if q == nil {
-		q = &limitedQueue{roughCluster: roughCluster{gpus: int(*scaling.MaxGPUs)}}
-		all.byName[name] = q
-	}
-	all.waiting -= q.waiting
-	q.waiting = q.start(j)
-	all.waiting += q.waiting
 	return all.waiting
 }
 

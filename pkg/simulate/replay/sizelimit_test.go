@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
 
@@ -16,6 +17,10 @@ func TestEffortCountsOffersAndLimitsOfQueues(t *testing.T) {
 			r.Groups = func() map[string]*simulate.Group { return groups }
 		},
 		"jobs of eight sizes that wait at maxGPUs": func(r *Replay) { r.Config.Defaults.Scaling.MaxGPUs = new(int32(8)) },
+		"the same limit in an annotation": func(r *Replay) {
+			r.Queues = r.queues()
+			r.Queues[0].Annotations = map[string]string{v1alpha1.ScalingAnnotation: "{maxGPUs: 8}"}
+		},
 	} {
 		r := equalJobs(t, "100", 80_000, 10*time.Minute)
 		for k := range r.Jobs {
