@@ -32,9 +32,10 @@ body:
     attributes:
       label: Log of the manager
       description: |
-        Attach the file that this command writes. If a pod has restarted, also run it with `--previous`.
+        Attach the files that these commands write. The second one has the log from before a restart, if there was one.
         ```sh
         kubectl -n capmgr-system logs --selector app.kubernetes.io/name=capmgr --prefix --tail=-1 >capmgr.log
+        kubectl -n capmgr-system logs --selector app.kubernetes.io/name=capmgr --prefix --tail=-1 --previous --ignore-errors >previous.log
         ```
   - type: textarea
     attributes:
