@@ -5,7 +5,8 @@ body:
     attributes:
       value: >-
         **This report is public.** The output of `capmgr explain` and `capmgr doctor`, the log and the NodeClaims can contain the error
-        texts of your programs and your AWS account number. Read them before you paste them, and remove what is private.
+        texts of your programs and your AWS account number. The names of ECR images, which appear under Versions and in a snapshot, contain
+        that number too. Read everything before you paste it, and remove what is private.
   - type: textarea
     attributes:
       label: What happened, and what did you expect?
