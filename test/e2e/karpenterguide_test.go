@@ -52,6 +52,5 @@ func TestKarpenterGuide(t *testing.T) {
 		t.Fatalf("test-launch has failed:\n%s", out)
 	}
 	karpenterEnv{&autoscalerEnv{testEnv: s}}.waitForClaims(t, "gpu", 0)
-	s.kubectl(t, "create", "namespace", "vision")
 	s.follow(t, documentedCommands(t, docs.Karpenter)[docs.InstallationGuide])
 }
