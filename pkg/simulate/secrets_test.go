@@ -120,6 +120,7 @@ func TestSnapshotHasNoFreeText(t *testing.T) {
 		plantMarkers(reflect.ValueOf(o).Elem(), "")
 	}
 	plantMarkers(reflect.ValueOf(&s.SavedState).Elem(), "")
+	plantMarkers(reflect.ValueOf(&s.PastUsage).Elem(), "")
 	plantMarkers(reflect.ValueOf(&s.Reports).Elem(), "")
 	original := asJSON(t, s)
 
@@ -181,17 +182,42 @@ func TestSnapshotHasNoSecretsInAnnotationsOrOwners(t *testing.T) {
 	for _, o := range s.Objects {
 		o.(metav1.Object).SetAnnotations(secretAnnotations())
 	}
-	set := &unstructured.Unstructured{}
-	check(t, yaml.Unmarshal([]byte(strings.ReplaceAll(`
+	for text := range strings.SplitSeq(strings.ReplaceAll(ownersWithSecrets, "SECRET", secret), "---") {
+		u := &unstructured.Unstructured{}
+		check(t, yaml.Unmarshal([]byte(text), &u.Object))
+		s.Objects = append(s.Objects, u)
+	}
+	checkHasNoSecret(t, s)
+}
+
+const ownersWithSecrets = `
 apiVersion: jobset.x-k8s.io/v1alpha2
 kind: JobSet
 spec:
   replicatedJobs:
-  - {name: first, template: &job {spec: {template: {metadata: {annotations: {capmgr.io/unknown: X}}, spec: {containers: [{args: [X]}]}}}}}
-  - {name: second, dependsOn: [{name: first, status: Ready}], template: *job}`, "X", secret)), &set.Object))
-	s.Objects = append(s.Objects, set)
-	checkHasNoSecret(t, s)
-}
+  - name: first
+    template: &job {spec: {template: {metadata: {annotations: {capmgr.io/unknown: SECRET}}, spec: {containers: [{args: [SECRET]}]}}}}
+  - {name: second, dependsOn: [{name: first, status: Ready}], template: *job}
+---
+apiVersion: leaderworkerset.x-k8s.io/v1
+kind: LeaderWorkerSet
+metadata: {managedFields: [{manager: argocd-controller, fieldsV1: {"f:SECRET": {}}}]}
+spec:
+  leaderWorkerTemplate:
+    leaderTemplate: &pod
+      metadata: {annotations: {password: SECRET}}
+      spec:
+        initContainers: [&container {command: [SECRET], env: [{name: SECRET, value: SECRET}], readinessProbe: {exec: {command: [SECRET]}}}]
+        containers: [*container]
+        volumes: [{name: data, csi: {volumeAttributes: {key: SECRET}}}]
+    workerTemplate: *pod
+---
+apiVersion: trainer.kubeflow.org/v1alpha1
+kind: TrainJob
+spec:
+  trainer: {command: [SECRET], env: [{name: SECRET, value: SECRET}]}
+  initializer: {dataset: {storageUri: SECRET}}
+status: {conditions: [{type: Failed, status: "True", message: SECRET}]}`
 
 // TestSnapshotWithoutSecretsGivesTheSameSteps has a RayCluster that crashes, a RayJob that has failed, and a pod that waits.
 func TestSnapshotWithoutSecretsGivesTheSameSteps(t *testing.T) {
