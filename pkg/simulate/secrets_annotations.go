@@ -25,7 +25,7 @@ var keptAnnotations = []string{
 	v1alpha1.AddedAnnotationsAnnotation, v1alpha1.AddedShutdownAnnotation, v1alpha1.CapacityRequestAnnotation,
 	v1alpha1.FieldConflictAnnotation, v1alpha1.GPUGroupsAnnotation, v1alpha1.GPUPortionAnnotation, v1alpha1.LaunchedForAnnotation,
 	v1alpha1.MaintenanceAnnotation, v1alpha1.MinimumWhenBoundAnnotation, v1alpha1.RaisedBackoffLimitAnnotation,
-	v1alpha1.RayTokenAnnotation, v1alpha1.RightsWhenBoundAnnotation, v1alpha1.SuspendOwnerAnnotation, v1alpha1.SuspensionAnnotation,
+	v1alpha1.RightsWhenBoundAnnotation, v1alpha1.SuspendOwnerAnnotation, v1alpha1.SuspensionAnnotation,
 	v1alpha1.VisibleGPUsAnnotation, v1alpha1.WorkersAnnotation,
 
 	v1alpha1.DoNotDisruptAnnotation, v1alpha1.SafeToEvictAnnotation, v1alpha1.ScaleDownDisabledAnnotation,

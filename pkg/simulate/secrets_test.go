@@ -152,6 +152,7 @@ func secretAnnotations() map[string]string {
 	return map[string]string{
 		"password": secret, "example.com/token": secret, "kubernetes.io/change-cause": secret, "ray.io/serve-config": secret,
 		"capmgr.io/unknown": secret, v1alpha1.DetailsAnnotation: secret, v1alpha1.FormerKey(v1alpha1.StatusAnnotation): secret,
+		v1alpha1.RayTokenAnnotation:        secret,
 		v1alpha1.StatusAnnotation:          plan.Status{Message: status, NextAction: status, Advice: status, Warning: status}.Text(),
 		corev1.LastAppliedConfigAnnotation: `{"spec":{"backoffLimit":0,"entrypoint":"` + secret + `"}}`,
 	}
