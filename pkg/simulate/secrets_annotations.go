@@ -38,7 +38,7 @@ var keptAnnotations = []string{
 }
 
 func (r *redactor) redactMetadata(m *metav1.ObjectMeta) {
-	m.Annotations, m.ManagedFields = r.readAnnotations(m.Annotations), ray.GitOpsFields(m)
+	m.Annotations, m.ManagedFields = r.readAnnotations(m.Annotations), ray.PrunedGitOpsFields(m)
 }
 
 // readAnnotations returns the annotations that a decision reads.

@@ -220,6 +220,26 @@ spec:
   initializer: {dataset: {storageUri: SECRET}}
 status: {conditions: [{type: Failed, status: "True", message: SECRET}]}`
 
+// Managed fields have no values, but they have the names of environment variables and the keys of maps.
+func TestSnapshotKeepsOnlyManagedFieldsThatAreRead(t *testing.T) {
+	const unread = `"f:metadata":{"f:` + secret + `":{}},"f:env":{"k:{\"name\":\"` + secret + `\"}":{".":{}}}`
+	for _, spec := range []string{
+		unread, unread + `,"f:suspend":{}`, unread + `,"f:backoffLimit":{}`, `"f:rayClusterConfig":{` + unread + `,"f:suspend":{}}`,
+		`"f:rayClusterConfig":{` + unread + `},"f:suspend":{}`, `"f:rayClusterSpec":{` + unread + `,"f:suspend":{}}`,
+	} {
+		job := &rayv1.RayJob{ObjectMeta: metav1.ObjectMeta{ManagedFields: []metav1.ManagedFieldsEntry{{
+			Manager: "kustomize-controller", Operation: metav1.ManagedFieldsOperationApply,
+			FieldsV1: metav1.NewFieldsV1(`{"f:spec":{` + spec + `}}`),
+		}}}}
+		checkHasNoSecret(t, &ClusterSnapshot{Config: &v1alpha1.Config{}, Objects: []runtime.Object{job}})
+		got := edited(job, newRedactor(&v1alpha1.Config{}).edit)
+		if len(ray.GitOpsFields(got)) != 1 || ray.SuspendOwner(got) != ray.SuspendOwner(job) ||
+			ray.SafetyNetOf(got, nil) != ray.SafetyNetOf(job, nil) {
+			t.Errorf("a decision would differ between %s and %v", spec, got.ManagedFields)
+		}
+	}
+}
+
 // TestSnapshotWithoutSecretsGivesTheSameSteps has a RayCluster that crashes, a RayJob that has failed, and a pod that waits.
 func TestSnapshotWithoutSecretsGivesTheSameSteps(t *testing.T) {
 	w := newTestWorld(t)

@@ -2,6 +2,7 @@ package ray
 
 import (
 	"encoding/json"
+	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -30,6 +31,37 @@ func GitOpsFields(o metav1.Object) (entries []metav1.ManagedFieldsEntry) {
 	return entries
 }
 
+// readPathKeys has the keys of all paths that the callers of manages ask for.
+var readPathKeys = []string{"f:spec", "f:rayClusterConfig", "f:suspend", "f:backoffLimit"}
+
+// PrunedGitOpsFields is like GitOpsFields, but keeps only the paths that a decision reads. The others contain the names of environment
+// variables and the keys of maps, which must not get into a snapshot file.
+func PrunedGitOpsFields(o metav1.Object) []metav1.ManagedFieldsEntry {
+	entries := GitOpsFields(o)
+	for k, entry := range entries {
+		entries[k].FieldsV1 = nil
+		var paths pathTree
+		if entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &paths) == nil {
+			paths.prune()
+			text, _ := json.Marshal(paths) //nolint:errchkjson // Nested maps with string keys can always be encoded.
+			entries[k].FieldsV1 = metav1.NewFieldsV1(string(text))
+		}
+	}
+	return entries
+}
+
+type pathTree map[string]pathTree
+
+func (t pathTree) prune() {
+	for key, below := range t {
+		if slices.Contains(readPathKeys, key) {
+			below.prune()
+		} else {
+			delete(t, key)
+		}
+	}
+}
+
 // keepsMaxReplicas reports whether capmgr must leave maxReplicas of a RayCluster alone. Worker groups are an atomic list, so a tool that
 // restores this field also resets the replicas that Ray's autoscaler has written.
 func keepsMaxReplicas(rc metav1.Object) bool {
@@ -52,7 +84,8 @@ func ownerOf(o metav1.Object, field string) string {
 	return ""
 }
 
-// manages reports whether an entry has a field of the spec. In a RayService, capmgr writes only to rayClusterConfig.
+// manages reports whether an entry has a field of the spec, which must be in readPathKeys. In a RayService, capmgr writes only to
+// rayClusterConfig.
 func manages(entry metav1.ManagedFieldsEntry, field string) bool {
 	var fields struct {
 		Spec map[string]map[string]any `json:"f:spec"`
