@@ -20,7 +20,7 @@ func newRehearsal(t *testing.T) rehearsal {
 	}
 	files := []string{
 		"deploy/chart/Chart.yaml", "deploy/chart/values.yaml", "pkg/util/version/version.go", "test/conformance/releases/doc.go",
-		"tools/release.sh", "tools/release-notes.sh",
+		"tools/release.sh", "tools/release-notes.sh", "examples/argocd/values.yaml",
 	}
 	for name := range readPages(t) {
 		files = append(files, name)
@@ -108,6 +108,9 @@ func (r rehearsal) checkManual(t *testing.T, version string) {
 	const chart = "helm install capmgr oci://ghcr.io/capmgr/charts/capmgr --version "
 	if !strings.Contains(r.read(t, "README.md"), chart+version+" ") {
 		t.Errorf("the README does not install the chart %s", version)
+	}
+	if strings.Contains(r.read(t, "examples/argocd/values.yaml"), "registry.example.com") {
+		t.Error("the example for Argo CD does not use the published image")
 	}
 	for _, file := range []string{"capmgr-v" + version + "-linux-amd64.tar.gz", "checksums.txt", "v" + version + "/capmgr-crds.yaml"} {
 		if !strings.Contains(all, file) {

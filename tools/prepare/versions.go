@@ -21,6 +21,9 @@ var (
 	appVersion   = field{"deploy/chart/Chart.yaml", regexp.MustCompile(`(?m)^appVersion: (\S+)`)}
 	nextRelease  = field{"pkg/util/version/version.go", regexp.MustCompile(`(?m)^const next = "(.*)"`)}
 	lastRelease  = field{recordedReleases + "/doc.go", regexp.MustCompile(`(?m)^const Last = "(.*)"`)}
+	// The example for Argo CD names an image, which is the user's own until the first release.
+	chartImage   = field{"deploy/chart/values.yaml", regexp.MustCompile(`(?m)^image:\n +repository: (\S+)`)}
+	exampleImage = field{"examples/argocd/values.yaml", regexp.MustCompile(`(?m)^image: \{repository: (\S+)\}`)}
 	// newestHeading and newestNotes are the parts of the first section of the changelog.
 	newestHeading = field{"CHANGELOG.md", regexp.MustCompile(`(?m)^## (\S+)`)}
 	newestNotes   = field{"CHANGELOG.md", regexp.MustCompile(`(?ms)^## [^\n]*\n(.*?)(?:^## |\z)`)}
@@ -42,8 +45,9 @@ func (r *repository) prepare(version string) error {
 	if r.isRecorded(current) { // This repeats a step of beginNext, in case that was forgotten.
 		err = r.set(lastRelease, current)
 	}
-	return errors.Join(err, r.set(newestHeading, version), r.set(chartVersion, version[1:]), r.set(appVersion, version),
-		r.set(nextRelease, version), r.switchPages(version))
+	image, imageErr := r.get(chartImage)
+	return errors.Join(err, imageErr, r.set(newestHeading, version), r.set(chartVersion, version[1:]), r.set(appVersion, version),
+		r.set(nextRelease, version), r.set(exampleImage, image), r.switchPages(version))
 }
 
 // beginNext makes a published version the one from which the tests upgrade, and opens the changelog for the next one.
