@@ -117,6 +117,13 @@ func (r rehearsal) checkManual(t *testing.T, version string) {
 			t.Errorf("no page mentions %s", file)
 		}
 	}
+	// Only the guide to upgrades may change the version without a warning.
+	for _, m := range regexp.MustCompile(`(?m)^((?:#.*\n)*)helm upgrade .*reuse-values.*`).FindAllStringSubmatch(all, -1) {
+		isUpgrade := strings.Contains(r.read(t, "docs/admin/upgrade.md"), m[0]+"\n")
+		if notes := strings.Count(m[1], "installed version"); notes > 1 || isUpgrade != (notes == 0) {
+			t.Errorf("got %d notes about the installed version in\n%s", notes, m[0])
+		}
+	}
 	if earlier := regexp.MustCompile(`.*99\.1\.\d.*`).FindString(strings.ReplaceAll(all, version, "")); earlier != "" {
 		t.Errorf("the manual of %s still says %q", version, earlier)
 	}

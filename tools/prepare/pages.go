@@ -57,12 +57,20 @@ var rewrites = []struct {
 	{regexp.MustCompile(`(\\\n +)` + imageFlag + ` `), "$1"},
 	{regexp.MustCompile(`(\S) ` + imageFlag + `(\s)`), "$1$2"},
 
+	// A command that only changes a setting would upgrade an older installation too, and without its CustomResourceDefinitions.
+	{
+		regexp.MustCompile(`(?m)^(?:` + regexp.QuoteMeta(versionNote) + `)?(helm upgrade .*-reuse-values(?:.*\\\n)*.* --set)`),
+		versionNote + "$1",
+	},
+
 	{
 		regexp.MustCompile(`(charts/capmgr --version |capmgr/releases/(?:download|tag)/v|capmgr --branch v|terraform\?ref=v|capmgr-v|` +
 			`ghcr\.io/capmgr/[a-z-]+:v)` + anyVersion),
 		"${1}VERSION",
 	},
 }
+
+const versionNote = "# Set --version to the installed version, which `helm list -n capmgr-system` shows.\n"
 
 const imageFlag = "--set(?:-string)? (?:agent\\.)?image\\.(?:repository|tag)=[^\\s`]+"
 
