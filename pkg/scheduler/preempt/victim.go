@@ -9,6 +9,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // Victim is a set of pods of one gang that are evicted together: one elastic replica, the elastic Ray workers that depend on each
@@ -24,6 +25,7 @@ type Victim struct {
 	Started time.Time // This is when the youngest pod started, or zero if the victim has just been bound.
 	nodes   []string
 
+	runsSince time.Time // A minimum runtime counts from this time. See startOfWork.
 	loss      loss
 	hardship  time.Duration // See hardshipOf.
 	cost      cost          // This orders the victims of a queue. A preemptor has to ask search.costOf.
@@ -92,12 +94,33 @@ func newVictim(g *gang.Info, pods []*snapshot.Pod, whole bool) *Victim {
 		v.hasBudget = v.hasBudget || p.EvictionBlocked || p.DisruptionBudget != ""
 	}
 	v.AtStake, v.isFragile = v.Request, slices.ContainsFunc(pods, (*snapshot.Pod).IsFragile)
-	v.cost = ranksOf(v)
+	v.cost, v.runsSince = ranksOf(v), startOfWork(v)
 	v.loss, v.hardship = lossOf(v), hardshipOf(v)
 	if whole && isServingCluster(g) {
 		v.setOutage()
 	}
 	return v
+}
+
+// startOfWork returns when the oldest pod of a victim started, so that a worker which joins it later does not protect it anew. A standing
+// RayCluster outlives its programs, and is as young as the last one that has started on workers of its own.
+func startOfWork(v *Victim) (start time.Time) {
+	for _, p := range v.Pods {
+		start = times.Earliest(start, p.Started)
+	}
+	if !v.isFragile || v.Gang.RunsRayJob() {
+		return start
+	}
+	programs := map[string]time.Time{}
+	for _, p := range v.Pods {
+		if p.IsFragile() {
+			programs[p.RayWork.Unit] = times.Earliest(programs[p.RayWork.Unit], p.Started)
+		}
+	}
+	for _, began := range programs {
+		start = times.Latest(start, began)
+	}
+	return start
 }
 
 // stopsProgram reports whether the work on the victim's pods cannot go on elsewhere.
