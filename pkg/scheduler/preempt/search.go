@@ -33,11 +33,14 @@ type Cluster struct {
 	// RequeueAt is called with the time at which a victim ceases to be protected.
 	RequeueAt func(time.Time)
 
-	// WaitsUntil is zero unless the search only tries out what would happen once the minimum runtimes up to this time have ended.
+	// WaitsUntil is zero unless the search only tries out what would happen once the protections up to this time have ended.
 	WaitsUntil time.Time
 
 	looksAhead bool // Now is in the future, and the search only tries out what would happen then.
 }
+
+// HasEnded reports whether a protection or a delay is over, or will be by the time that is being tried out.
+func (c Cluster) HasEnded(until time.Time) bool { return !until.After(c.Now) || !until.After(c.WaitsUntil) }
 
 // Preemptor describes the pods of a gang that need capacity which other pods are using.
 type Preemptor struct {

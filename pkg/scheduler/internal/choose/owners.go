@@ -5,6 +5,7 @@ import (
 	"sort"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -13,10 +14,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// A gang within its quota has its turn before the borrowers. That is not enough while minimum runtimes keep it waiting, because each new
-// borrower would bring a new one. Borrowers therefore may not start if that would delay such a gang, or have more work stopped for it.
+// A gang within its quota has its turn before the borrowers. That is not enough while protections keep it waiting, because each new
+// borrower would bring a minimum runtime. Borrowers therefore may not start if that would delay such a gang, or have more work stopped for it.
 
-// owner is a waiting gang within its quota that can start when some minimum runtimes have ended.
+// owner is a waiting gang within its quota that can start when some protections have ended.
 type owner struct {
 	*queue.Item
 	// start is the earliest time at which it can start. The time at which it could have the cheapest victims would move on with each new
@@ -34,13 +35,18 @@ func (ch *Chooser) HoldQuotas() {
 	owners := &waitingOwners{Chooser: ch, all: ch.findOwners()}
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
-			r := ch.Outcome(o.Gang).Result
-			hasOtherObstacle, isTrial := r.Reason != "" && r.Protected == nil, !ch.Preemption.WaitsUntil.IsZero()
-			return r.Holds || hasOtherObstacle || isTrial || !ch.borrowsFrom(item, o.Item)
+			isTrial := !ch.Preemption.WaitsUntil.IsZero()
+			return !ch.awaitsProtections(o.Gang) || isTrial || !ch.borrowsFrom(item, o.Item)
 		}
 		isTakenBy := func(found *facts.Result) bool { return owners.harmedBy(found)[k] }
 		ch.Holds.all = append(ch.Holds.all, hold{o.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
 	}
+}
+
+// awaitsProtections reports whether the turn of an owner is still to come, or has met no obstacle but one that ends with time.
+func (ch *Chooser) awaitsProtections(g *gang.Info) bool {
+	r, isDelayed := ch.Outcome(g).Result, ch.Now.Before(g.WaitingSince().Add(g.PreemptionDelay))
+	return !r.Holds && (r.Reason == "" || r.Protected != nil || isDelayed)
 }
 
 // findOwners returns the owners among the first gangs of each queue. It changes nothing.
@@ -72,7 +78,7 @@ func (ch *Chooser) earliestStart(item *queue.Item) (time.Time, bool) {
 		defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 		return ch.takeAt(item, at).Holds
 	}
-	ends := ch.Preemption.MinRuntimeEnds(item.Gang)
+	ends := ch.Preemption.ProtectionEnds(item.Gang)
 	switch {
 	case len(ends) == 0 || !startsAt(ends[len(ends)-1]):
 		return time.Time{}, false
@@ -117,7 +123,7 @@ func (ch *Chooser) borrowsFrom(item, owner *queue.Item) bool {
 	return item.Request.MilliGPU > 0 && item.Gang.Queue != owner.Gang.Queue && ch.Preemption.MayStop(owner, stake)
 }
 
-// takeAt gives an item what it would get once the minimum runtimes up to some time have ended. The caller has to roll back.
+// takeAt gives an item what it would get once the protections up to some time have ended. The caller has to roll back.
 func (ch *Chooser) takeAt(item *queue.Item, at time.Time) facts.Result {
 	defer func(current *snapshot.Gang) { ch.Current, ch.Preemption.WaitsUntil = current, time.Time{} }(ch.Current)
 	ch.Preemption.WaitsUntil = at

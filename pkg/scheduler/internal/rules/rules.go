@@ -51,7 +51,8 @@ func (ru *Rules) mayEvict(item *queue.Item) bool {
 	if !g.MayPreempt || ru.HasNoTurn(g) || ru.IsTruncated() {
 		return false
 	}
-	if g.PreemptionDelay > 0 && !ru.HasPassed(g.WaitingSince().Add(g.PreemptionDelay)) {
+	if end := g.WaitingSince().Add(g.PreemptionDelay); g.PreemptionDelay > 0 && !ru.Preemption.HasEnded(end) {
+		ru.RequeueAt(end)
 		return false
 	}
 	return item.Pods[0].DeviceError == "" // With a device error, the pod fits on no node, whatever is evicted.
