@@ -36,7 +36,7 @@ func (ch *Chooser) HoldQuotas() {
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
 			isTrial := !ch.Preemption.WaitsUntil.IsZero()
-			return !ch.awaitsProtections(o.Gang) || isTrial || !ch.borrowsFrom(item, o.Item)
+			return !ch.awaitsProtections(o.Gang) || isTrial || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
 		}
 		isTakenBy := func(found *facts.Result) bool { return owners.harmedBy(found)[k] }
 		ch.Holds.all = append(ch.Holds.all, hold{o.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
@@ -99,19 +99,17 @@ type waitingOwners struct {
 	trials int
 }
 
-// harmedBy reports for each owner whether a borrower that has been charged would delay it, or have more work stopped for it. A declared
-// runtime excuses only the second, because the borrower keeps its minimum runtime if it overruns.
+// harmedBy reports for each owner whether a borrower that has been charged would delay it, or have more work stopped for it.
 func (w *waitingOwners) harmedBy(borrower *facts.Result) []bool {
 	if isHopeless := w.trials >= maxHoldTrials && slices.Contains(w.harmed, true); borrower == w.last || isHopeless {
 		return w.harmed
 	}
 	w.last, w.harmed, w.trials = borrower, make([]bool, len(w.all)), w.trials+1
 	defer w.Journal.Rollback(w.Journal.Checkpoint())
-	runtime := borrower.Item.Gang.ExpectedRuntime
 	for k, o := range w.all {
 		if !w.Outcome(o.Gang).Result.Holds {
-			then, endsInTime := w.takeAt(o.Item, o.start), runtime > 0 && !w.Now.Add(runtime).After(o.start)
-			w.harmed[k] = !then.Holds || (stoppedGPUs(then) > o.stopped && !endsInTime)
+			then := w.takeAt(o.Item, o.start)
+			w.harmed[k] = !then.Holds || stoppedGPUs(then) > o.stopped
 		}
 	}
 	return w.harmed
@@ -121,6 +119,17 @@ func (w *waitingOwners) harmedBy(borrower *facts.Result) []bool {
 func (ch *Chooser) borrowsFrom(item, owner *queue.Item) bool {
 	stake := preempt.Stake{Gang: item.Gang, Request: item.Request, IsCharged: true}
 	return item.Request.MilliGPU > 0 && item.Gang.Queue != owner.Gang.Queue && ch.Preemption.MayStop(owner, stake)
+}
+
+// leavesInTime reports whether a borrower that has been charged is expected to end before an owner can start. Its protection must have
+// ended too, because it may run for longer than it has declared.
+func (ch *Chooser) leavesInTime(item *queue.Item, o owner) bool {
+	if runtime := item.Gang.ExpectedRuntime; runtime == 0 || ch.Now.Add(runtime).After(o.start) {
+		return false
+	}
+	then := ch.Preemption
+	then.WaitsUntil = o.start
+	return then.MayStop(o.Item, preempt.Stake{Gang: item.Gang, Request: item.Request, IsCharged: true, Started: ch.Now})
 }
 
 // takeAt gives an item what it would get once the protections up to some time have ended. The caller has to roll back.
