@@ -29,6 +29,8 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 		return "NotNeeded", message.Format("the gang does not start: %s", x.Text(r))
 	case facts.NodesUnused:
 		return "NotNeeded", message.Plain("the gang did not use its nodes in time")
+	case facts.OwnerNeedsNodes:
+		return "NotNeeded", message.Plain("the gang would borrow GPUs that another queue needs for its quota")
 	case facts.RestTaken:
 		return "NotNeeded", message.Plain("the rest of the gang no longer fits")
 	case facts.RestIsFreed:

@@ -59,6 +59,7 @@ const (
 	GangGone
 	GangBlocked // This cause comes with a Result.
 	NodesUnused
+	OwnerNeedsNodes
 	RestTaken
 	RestIsFreed
 	RestNotAdded

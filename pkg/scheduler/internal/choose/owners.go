@@ -32,7 +32,7 @@ func (ch *Chooser) HoldQuotas() {
 	if !ch.Queues.HasMinRuntimes {
 		return
 	}
-	owners := &waitingOwners{Chooser: ch, all: ch.findOwners()}
+	owners := ch.findOwners(func(item *queue.Item) bool { return len(ch.Preemption.ProtectionEnds(item.Gang)) > 0 })
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
 			isTrial := !ch.Preemption.WaitsUntil.IsZero()
@@ -49,14 +49,39 @@ func (ch *Chooser) awaitsProtections(g *gang.Info) bool {
 	return !r.Holds && (r.Reason == "" || r.Protected != nil || isDelayed)
 }
 
-// findOwners returns the owners among the first gangs of each queue. It changes nothing.
-func (ch *Chooser) findOwners() (owners []owner) {
+// HarmsOwner reports whether a gang would harm an owner by starting on the nodes that it has bought. The owner may have arrived while they
+// were booting. It changes nothing.
+func (ch *Chooser) HarmsOwner(buyer *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
+	ch.Promises.Lift(buyer.Pods)
+	owners := ch.findOwners(func(item *queue.Item) bool {
+		stake := preempt.Stake{Gang: buyer.Gang, Request: buyer.Request}
+		return item.Gang.Queue != buyer.Gang.Queue && !ch.Buyers[item.Gang.ID] && ch.Preemption.MayStop(item, stake)
+	})
+	if len(owners.all) == 0 {
+		return false
+	}
+	found := ch.Take(buyer, rules.OnlyFree)
+	for k, o := range owners.all {
+		if found.Holds && !ch.leavesInTime(buyer, o) && owners.harmedBy(&found)[k] {
+			return true
+		}
+	}
+	return false
+}
+
+// findOwners returns the owners that matter to the caller, among the first gangs of each queue. It changes nothing.
+func (ch *Chooser) findOwners(matters func(*queue.Item) bool) *waitingOwners {
+	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
+	owners := &waitingOwners{Chooser: ch}
 	for _, q := range ch.Queues.All {
 		waiting := ch.Queues.Waiting(q.Name)
 		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
+			if !ch.isOwner(item) || !matters(item) {
+				continue
+			}
 			if start, canStart := ch.earliestStart(item); canStart {
-				owners = append(owners, owner{item, start, stoppedGPUs(ch.takeAt(item, start))})
+				owners.all = append(owners.all, owner{item, start, stoppedGPUs(ch.takeAt(item, start))})
 			}
 		}
 	}
@@ -69,23 +94,18 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	return isWithinQuota && (o == nil || !o.Result.Holds) && ch.Rules.Blocked(item) == nil
 }
 
-// earliestStart returns when an item can start. It returns false unless the item is an owner.
+// earliestStart returns when an item can start, or false if no wait would help.
 func (ch *Chooser) earliestStart(item *queue.Item) (time.Time, bool) {
-	if !ch.isOwner(item) {
-		return time.Time{}, false
-	}
 	startsAt := func(at time.Time) bool {
 		defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 		return ch.takeAt(item, at).Holds
 	}
-	ends := ch.Preemption.ProtectionEnds(item.Gang)
-	switch {
-	case len(ends) == 0 || !startsAt(ends[len(ends)-1]):
+	times := append([]time.Time{ch.Now}, ch.Preemption.ProtectionEnds(item.Gang)...)
+	last := len(times) - 1
+	if !startsAt(times[last]) {
 		return time.Time{}, false
-	case startsAt(ch.Now):
-		return ch.Now, true
 	}
-	return ends[sort.Search(len(ends)-1, func(k int) bool { return startsAt(ends[k]) })], true
+	return times[sort.Search(last, func(k int) bool { return startsAt(times[k]) })], true
 }
 
 // waitingOwners judges borrowers for all owners at once.

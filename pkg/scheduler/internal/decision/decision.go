@@ -28,7 +28,7 @@ type Decision struct {
 	// Purchases has the progress of the open requests that are still worth waiting for.
 	Purchases map[snapshot.GangID]*scaling.Progress
 
-	// Buyers has the gangs that have a CapacityRequest in the snapshot.
+	// Buyers has the gangs that have a CapacityRequest in the snapshot, unless they have ceded its nodes.
 	Buyers map[snapshot.GangID]bool
 
 	// Replacements has the gangs that take the place of pods which an earlier decision has moved.

@@ -101,5 +101,5 @@ func (d *Decision) UsesPurchase(found *facts.Result) bool {
 		n := d.Nodes.Find(c.Node)
 		return n != nil && d.BoughtFor(found.Item.Gang, n.Node)
 	}
-	return found.Purchase == nil && (found.Progress != nil || slices.ContainsFunc(found.Placed, isBought))
+	return d.Buyers[found.Item.Gang.ID] && found.Purchase == nil && (found.Progress != nil || slices.ContainsFunc(found.Placed, isBought))
 }

@@ -153,6 +153,10 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 		}
 		return
 	}
+	if isNewWork := len(g.Running) == 0 && rq.rules.ClaimOf(g) > rules.Bought; isNewWork && rq.chooser.HarmsOwner(item) {
+		rq.cedePurchase(b)
+		return
+	}
 	result, awaitsRest := rq.startOnPurchase(item)
 	isForOtherPods := !result.Holds && !runs && rq.Purchases[g.ID] != nil
 	if awaitsRest || isForOtherPods {
@@ -181,6 +185,14 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 			rq.turns.record(item, result)
 		}
 	}
+}
+
+// cedePurchase leaves the nodes of a request to the owner of a quota. The buyer then has its turn like any other borrower.
+func (rq *requests) cedePurchase(b *snapshot.CapacityRequest) {
+	rq.updateRequest(b, plan.RequestReady, facts.NodesUsable, nil)
+	rq.updateRequest(b, plan.RequestReleased, facts.OwnerNeedsNodes, nil)
+	rq.promises.LiftGang(rq.Gangs[b.Gang])
+	delete(rq.Buyers, b.Gang)
 }
 
 // runsOn reports whether a gang has pods on the nodes of a request, or is binding pods to them in this decision.
