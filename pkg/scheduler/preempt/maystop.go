@@ -43,5 +43,6 @@ func (c Cluster) MayStop(item *queue.Item, stake Stake) bool {
 		return false
 	}
 	s.victims = []*Victim{v}
+	c.Queues.Use(g, stake.Request.Times(-1), snapshot.Resources{}) // A search asks this when its victims no longer count for their queues.
 	return !s.isDisproportionate()
 }
