@@ -185,6 +185,8 @@ func (ru *Rules) ScopeOf(c Claim, item *queue.Item) Scope {
 		switch {
 		case w.AsksAutoscaler:
 			return hasBought || (item.Unit == nil && ru.ExpectsNodes(g, nil))
+		case w == Way{UpTo: placement.Purchased} && !hasBought: // Its victims may have left only room in a scaling limit.
+			return item.Unit == nil && c == Vacated && !ru.evictsFirst(item)
 		case w.UpTo == placement.Purchased, w.Partial:
 			return hasBought && w.Promised
 		case w.Evicts:
