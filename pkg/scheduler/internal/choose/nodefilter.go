@@ -211,6 +211,9 @@ func (nf *NodeFilter) shunEmptyOnDemand(item *queue.Item, roles map[string]spotR
 	if nf.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil { // The item has to stop other work in any case.
 		return false
 	}
+	if nf.promises.KeepsDestinations(item.Gang) { // It would not buy Spot nodes, but return to the node that it was to leave.
+		return false
+	}
 	with := nf.tryShunning(item)
 	if !with.usesEmptyOnDemand {
 		return false
