@@ -37,9 +37,7 @@ func (tu *Turns) ServeClaims() {
 
 	// All promised pods are put back before the first of them is served, so that no claim takes the nodes of another.
 	promised := tu.keepClaims(complete)
-	for _, request := range complete {
-		rq.usePurchase(request)
-	}
+	rq.usePurchases(complete, promised)
 	tu.scheduleClaims(promised)
 }
 

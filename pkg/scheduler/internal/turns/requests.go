@@ -124,6 +124,23 @@ func (rq *requests) neverStarts(b *snapshot.CapacityRequest, g *gang.Info, progr
 	return rq.accounts.BudgetSpent(g, nil)
 }
 
+// usePurchases starts the gangs whose nodes are all usable. They go before all other claims, so the room that victims have left in the
+// limits of Queues is set aside meanwhile, as their nodes are.
+func (rq *requests) usePurchases(complete []*snapshot.CapacityRequest, claimants []rules.Claimant) {
+	if len(complete) == 0 {
+		return
+	}
+	for _, c := range claimants {
+		if item := rq.NextItem(c.Gang); c.Claim == rules.Vacated && item != nil && !rq.Buyers[c.Gang.ID] {
+			rq.Queues.Use(c.Gang, item.Request, snapshot.Resources{})
+			defer rq.Queues.Use(c.Gang, item.Request.Times(-1), snapshot.Resources{})
+		}
+	}
+	for _, b := range complete {
+		rq.usePurchase(b)
+	}
+}
+
 // usePurchase starts a gang whose nodes are all usable.
 func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 	g, progress := rq.Gangs[b.Gang], scaling.ProgressOf(rq.Snapshot, b)
