@@ -28,14 +28,17 @@ func (j *Guarantees) needsAttention(w *workload) bool {
 	return w.stalled > 0 || w.lacksReadyHead() || w.place != nil || wastesGPUs || hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
 }
 
-// isReportable reports whether a headline is about a node that is unusable, outdated, or clearly more expensive than its pods need.
+// isReportable reports whether a headline is about a node that is unusable, outdated, clearly more expensive than its pods need, or too
+// unreliable for a service.
 func (v *view) isReportable(m *machine, h Headline) bool {
 	if m.Node == nil {
 		return false
 	}
 	isCheaper := func(g Group) bool { return clearlyHigher*g.Price*total(m.pods, gpusOf) < m.group.Price*float64(g.GPUs) }
 	isNamed, isAboutNodes := strings.Contains(h.Text, m.Node.Name), strings.Contains(strings.ToLower(h.Text), "node")
-	return isAboutNodes && (m.IsOutdated || !m.isUsable()) || isNamed && slices.ContainsFunc(v.Groups, isCheaper)
+	isAtRisk := func(p *pod) bool { return hasVersions(p.workload) && p.isOnSpotUnasked() }
+	isPoorChoice := slices.ContainsFunc(v.Groups, isCheaper) || slices.ContainsFunc(m.pods, isAtRisk)
+	return isAboutNodes && (m.IsOutdated || !m.isUsable()) || isNamed && isPoorChoice
 }
 
 // lacksReadyHead reports whether a Ray workload has a head, or two during an upgrade, and none is ready.
