@@ -219,7 +219,7 @@ type Cap struct {
 type Eviction struct {
 	*preempt.Victim
 	Beneficiary *gang.Info   // Beneficiary is nil unless the pods make room for another gang.
-	Item        *queue.Item  // These pods of the beneficiary are placed where the victim runs. It is nil if they are not known.
+	Item        *queue.Item  // These pods of the beneficiary need the capacity of the victim. It is nil if they are not known.
 	Relocates   bool         // Relocates is true if the pods fit elsewhere.
 	Interrupted bool         // Interrupted is true if their instance will be interrupted.
 	Reason      message.Text // Reason completes the sentence "It is being evicted".

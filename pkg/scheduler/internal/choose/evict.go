@@ -147,7 +147,7 @@ func (fi *Finder) EvictsTooMany(before int) bool {
 
 // recordEvictions records the victims that are evicted for a gang. placed is the item that takes their place. It is nil if the item also
 // depends on other capacity, such as new nodes, and improve then leaves these evictions alone.
-func (fi *Finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*preempt.Victim, relocated bool) {
+func (fi *Finder) recordEvictions(g *gang.Info, item *queue.Item, victims []*preempt.Victim, relocated bool) {
 	var reason message.Text
 	var last snapshot.Ground
 	for k, v := range victims {
@@ -155,7 +155,7 @@ func (fi *Finder) recordEvictions(g *gang.Info, placed *queue.Item, victims []*p
 		if k == 0 || ground != last { // A large gang may have thousands of victims with the same reason.
 			reason, last = explain.ForPreemptor(g, ground), ground
 		}
-		fi.RecordEviction(facts.Eviction{Victim: v, Beneficiary: g, Item: placed, Relocates: relocated, Reason: reason, Ground: ground})
+		fi.RecordEviction(facts.Eviction{Victim: v, Beneficiary: g, Item: item, Relocates: relocated, Reason: reason, Ground: ground})
 	}
 }
 

@@ -41,7 +41,7 @@ func (fi *Finder) evictForRoom(item *queue.Item, limit *limits.Exceeded) facts.R
 		return facts.Result{}
 	}
 	fi.HoldRoom(item)
-	fi.recordEvictions(g, nil, victims, false)
+	fi.recordEvictions(g, item, victims, false)
 	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 }
 

@@ -28,7 +28,8 @@ func newImprover(tu *Turns) *improver {
 // victim of one gang may also leave enough capacity for the gangs before it. The test is the same for all three: the pods that have been
 // placed must still fit without it.
 func (im *improver) improve() {
-	if len(im.Evictions()) > 1 && len(im.promises.Made) > 1 && choose.AreFew(im.promises.Made) {
+	servesSeveral := len(im.promises.Made) > 1 || (len(im.promises.Made) == 1 && slices.ContainsFunc(im.Evictions(), im.isExchange))
+	if len(im.Evictions()) > 1 && servesSeveral && choose.AreFew(im.promises.Made) {
 		// The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come first.
 		whole := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return !e.Whole })
 		parts := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return e.Whole })
@@ -59,6 +60,9 @@ func (im *improver) takeBackEviction(e facts.Eviction) {
 	}
 	canStay := func() bool {
 		waiting := slices.DeleteFunc(im.promises.Movable(), func(p choose.Promise) bool { return p.Pods[0] == e.Pods[0] })
+		if im.isExchange(e) {
+			waiting = append(waiting, choose.Promise{Item: e.Item, Pods: e.Item.Pods, UpTo: placement.Terminating})
+		}
 		return im.promises.Rearrange(waiting, func() bool { return im.letStay(e) })
 	}
 	var bystanders []*facts.Outcome
@@ -83,6 +87,11 @@ func (im *improver) takeBackEviction(e facts.Eviction) {
 	for _, o := range bystanders {
 		im.turns.reschedule(o)
 	}
+}
+
+// isExchange reports whether an eviction only makes room in a limit, for pods that have no nodes yet.
+func (im *improver) isExchange(e facts.Eviction) bool {
+	return e.Item != nil && !slices.ContainsFunc(e.Item.Pods, func(p *snapshot.Pod) bool { return im.Nodes.NodeOf(p) != nil })
 }
 
 // bystanders returns the gangs that wait for victims of this decision, although nothing is evicted for them.
