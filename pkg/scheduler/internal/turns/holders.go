@@ -21,7 +21,7 @@ func (tu *Turns) isHolder(c rules.Claim, o *facts.Outcome) bool {
 	if isAboutToStart && (c == rules.Planned || c == rules.Vacated || c == rules.Needed) {
 		return !guaranteesStart(tu.Queues.Of(o.Queue))
 	}
-	return (c < rules.Bought && onlyHolds(o)) || (c == rules.Bought && awaitsOwnNodes(o)) || onlyAwaitsAutoscaler(o)
+	return (c <= rules.Bought && onlyHolds(o)) || (c == rules.Bought && awaitsOwnNodes(o)) || onlyAwaitsAutoscaler(o)
 }
 
 // awaitsOwnNodes reports whether a gang that does not run yet waits for the nodes that were bought for it.
@@ -119,8 +119,8 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 	}
 	mayTakeAny := tu.rules.MayStopWork(item)
 	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
-		if awaitsOwnNodes(h) && r.Victims == nil { // An item that has to wait anyway gets these nodes when they are usable, and buys none.
-			continue
+		if isBuyer := tu.rules.ClaimOf(h.Info) == rules.Bought && !onlyAwaitsAutoscaler(h); isBuyer && r.Victims == nil {
+			continue // An item that has to wait anyway gets these nodes when they are usable, and need not buy more.
 		}
 		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWay(h) && !slices.Contains(holders, h)
 		if isOpen && tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.Charged(), IsCharged: true}) {
