@@ -97,6 +97,7 @@ type search struct {
 	spent      wait        // The victims so far require this wait.
 	hasRegrets bool        // Other victims might have led further.
 	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
+	growing    []string    // These queues have a victim that was passed over, because the decision starts more of its pods.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
 	keepsBudgets    bool // PodDisruptionBudgets hold even if they have timed out.
@@ -158,6 +159,10 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	}
 	checkpoint := c.Journal.Checkpoint()
 	s, ok, err := c.findVictims(p)
+	if ok && err == nil && s.mayKeepQuotaNextTime() {
+		c.Journal.Rollback(checkpoint)
+		return nil, nil, nil
+	}
 	if ok && err == nil && s.mayKeepQuotaLater() {
 		now, young := s.totalCost(), s.tooYoung
 		c.Journal.Rollback(checkpoint)
@@ -184,6 +189,14 @@ func (c Cluster) findVictims(p Preemptor) (s *search, ok bool, err error) {
 		ok, err = s.run()
 	}
 	return s, ok, err
+}
+
+// mayKeepQuotaNextTime reports whether a search has taken a queue below its quota, and has passed over other work of that queue which is
+// protected only during this decision.
+func (s *search) mayKeepQuotaNextTime() bool {
+	return slices.ContainsFunc(s.victims, func(v *Victim) bool {
+		return slices.Contains(s.growing, v.Gang.Queue) && s.queuesBelowQuota(v, 0) > 0
+	})
 }
 
 // mayKeepQuotaLater reports whether a search has taken a queue below its quota, and has passed over a victim for its minimum runtime.
