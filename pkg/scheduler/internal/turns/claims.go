@@ -100,10 +100,14 @@ func (tu *Turns) satisfy(c rules.Claim, g *gang.Info) {
 }
 
 // coversMore reports whether a claim that has served one item also covers the next. The victims of a gang may have left for any of the units
-// that were promised a place.
+// that were promised a place, or for one whose nodes they are exchanged for.
 func (tu *Turns) coversMore(c rules.Claim, o *facts.Outcome) bool {
 	if c == rules.Vacated && o.HasMinimum {
-		return slices.ContainsFunc(o.Open, func(u *gang.Unit) bool { return tu.HasPromisedPlace(o.Info, u) })
+		if slices.ContainsFunc(o.Open, func(u *gang.Unit) bool { return tu.HasPromisedPlace(o.Info, u) }) {
+			return true
+		}
+		next := tu.NextItem(o.Info)
+		return next != nil && !tu.finder.Fits(next, placement.Booting) && tu.finder.AwaitsRoom(next)
 	}
 	return c == rules.Bought || c == rules.Granted || tu.HasNoTurn(o.Info)
 }
