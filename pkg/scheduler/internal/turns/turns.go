@@ -106,6 +106,10 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 	if result.Holds {
 		return
 	}
+	if tu.Outcome(item.Gang).AwaitsRoom { // Its victims must not reclaim the quota that it is about to use.
+		tu.Queues.Use(item.Gang, item.Request, snapshot.Resources{})
+		return
+	}
 	reservations := len(tu.Plan.Reservations)
 	if result.OverBudget == nil {
 		tu.reserver.reserve(item)
