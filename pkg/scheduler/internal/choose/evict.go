@@ -145,8 +145,8 @@ func (fi *Finder) EvictsTooMany(before int) bool {
 	return most > 0 && before > 0 && fi.Victims.Evicted > most
 }
 
-// recordEvictions records the victims that are evicted for a gang. placed is the item that takes their place. It is nil if the item also
-// depends on other capacity, such as new nodes, and improve then leaves these evictions alone.
+// recordEvictions records the victims that are evicted for a gang. The item is nil if it also depends on other capacity, such as new nodes,
+// and improve then leaves these evictions alone.
 func (fi *Finder) recordEvictions(g *gang.Info, item *queue.Item, victims []*preempt.Victim, relocated bool) {
 	var reason message.Text
 	var last snapshot.Ground
