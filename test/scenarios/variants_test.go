@@ -30,7 +30,7 @@ var variants = map[string]func(scenario string) string{
 	},
 	"checked-per-node": func(s string) string { return gpuPods.ReplaceAllString(s, "${1}avoids: none, gpus: ") },
 	"rayjobs": func(s string) string {
-		if onlyRayClusters.MatchString(s) {
+		if onlyRayClusters.MatchString(s) || !strings.Contains(s, "rayClusters:") {
 			return s
 		}
 		// The reference does not model RayJobs, so only the expectations and the invariants are checked.
