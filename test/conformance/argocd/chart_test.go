@@ -142,7 +142,7 @@ func (e *env) testOutage(t *testing.T) {
 	e.Expect(t, "kubectl get validatingadmissionpolicybinding capmgr-gpu-pods -o jsonpath={.spec.validationActions}", `["Deny"]`)
 	e.Await(t, "capmgr explain queue/guide", "GPUs: 5 in use")
 	e.loseWorker(t, "guide")
-	e.AwaitPods(t, workersOf("guide"), gpuLimit+1, 1)
+	e.AwaitPods(t, workersOf("guide"), gpuLimit+2, 0) // A replacement is not new work, even above the limit.
 }
 
 // leaveNamedScheduler follows the last step of the way out, for a cluster whose templates ask for capmgr.
