@@ -70,7 +70,7 @@ func (e env) follow(t *testing.T, c docs.Command) {
 	switch place, _ := c.Place(); {
 	case strings.HasSuffix(c.Text, "eks test-launch"):
 		e.expectLaunch(t, `g5.xlarge .* in us-east-1b costs \$1.2`)
-	case place == docs.Nowhere:
+	case place == docs.Nowhere, strings.HasSuffix(c.Text, "# unless it exists"):
 	case strings.HasPrefix(c.Text, "capmgr doctor"):
 		e.expectNoError(t, c.Text, "prices")
 	case strings.HasSuffix(c.Text, "nodepool.yaml"):
