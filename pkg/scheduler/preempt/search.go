@@ -40,7 +40,9 @@ type Cluster struct {
 }
 
 // HasEnded reports whether a protection or a delay is over, or will be by the time that is being tried out.
-func (c Cluster) HasEnded(until time.Time) bool { return !until.After(c.Now) || !until.After(c.WaitsUntil) }
+func (c Cluster) HasEnded(until time.Time) bool {
+	return !until.After(c.Now) || !until.After(c.WaitsUntil)
+}
 
 // Preemptor describes the pods of a gang that need capacity which other pods are using.
 type Preemptor struct {
