@@ -40,9 +40,9 @@ func PrunedGitOpsFields(o metav1.Object) []metav1.ManagedFieldsEntry {
 	entries := GitOpsFields(o)
 	for k, entry := range entries {
 		entries[k].FieldsV1 = nil
-		var paths pathTree
+		var paths map[string]any
 		if entry.FieldsV1 != nil && json.Unmarshal(entry.FieldsV1.GetRawBytes(), &paths) == nil {
-			paths.prune()
+			prunePaths(paths)
 			text, _ := json.Marshal(paths) //nolint:errchkjson // Nested maps with string keys can always be encoded.
 			entries[k].FieldsV1 = metav1.NewFieldsV1(string(text))
 		}
@@ -50,14 +50,12 @@ func PrunedGitOpsFields(o metav1.Object) []metav1.ManagedFieldsEntry {
 	return entries
 }
 
-type pathTree map[string]pathTree
-
-func (t pathTree) prune() {
-	for key, below := range t {
-		if slices.Contains(readPathKeys, key) {
-			below.prune()
+func prunePaths(paths map[string]any) {
+	for key, value := range paths {
+		if below, isMap := value.(map[string]any); isMap && slices.Contains(readPathKeys, key) {
+			prunePaths(below)
 		} else {
-			delete(t, key)
+			delete(paths, key)
 		}
 	}
 }
