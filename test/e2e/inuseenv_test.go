@@ -31,6 +31,7 @@ const (
 // usedCluster is the cluster of TestClusterInUse.
 type usedCluster struct {
 	*testEnv
+	chart *stack.ChartRunner
 	// hasCapmgr is false on the day without capmgr. The methods that install, stop and uninstall capmgr then do nothing.
 	hasCapmgr bool
 	home      string // home is the directory in which the administrator runs commands.
@@ -47,8 +48,8 @@ func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	if isReal {
 		crds = []string{filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")}
 	}
-	s := newEnvWithoutCapmgr(t, crds)
-	c := &usedCluster{testEnv: s, hasCapmgr: hasCapmgr, home: t.TempDir(), history: watchCluster(t, s), want: map[string]podCount{}}
+	s, chart := newEnvWithoutCapmgr(t, crds)
+	c := &usedCluster{testEnv: s, chart: chart, hasCapmgr: hasCapmgr, home: t.TempDir(), history: watchCluster(t, s), want: map[string]podCount{}}
 	failOn(t, os.Symlink(filepath.Join(s.Root, "deploy"), filepath.Join(c.home, "deploy")))
 	failOn(t, s.AddNode(t.Context(), "system", "950m", "8Gi", 0))
 	s.applyFile(t, "testdata/nodeclaims/karpenter.yaml")
@@ -68,7 +69,7 @@ func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 }
 
 // newEnvWithoutCapmgr starts a cluster with kube-scheduler and KubeRay, in which Helm can install a working capmgr.
-func newEnvWithoutCapmgr(t *testing.T, crds []string) *testEnv {
+func newEnvWithoutCapmgr(t *testing.T, crds []string) (*testEnv, *stack.ChartRunner) {
 	t.Helper()
 	dashboards, err := fakedashboard.Start(t.Context())
 	failOn(t, err)
@@ -91,7 +92,7 @@ func newEnvWithoutCapmgr(t *testing.T, crds []string) *testEnv {
 	runController(t, func(ctx context.Context, report func(error)) { chart.Run(ctx, started, report) })
 	s.recorder, err = s.Record(t.Context())
 	failOn(t, err)
-	return s
+	return s, chart
 }
 
 func failOn(t *testing.T, err error) {

@@ -2,10 +2,12 @@ package e2e
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 )
 
 // This file has the part of TestClusterInUse in which nodes are replaced under a service. It needs the real Karpenter.
@@ -113,7 +116,7 @@ func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]s
 	c.setModelPool(t, "first", dearType+", "+cheapType)
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "first"})
 	c.setModelPool(t, "second", dearType+", "+cheapType)
-	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "second"})
+	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "second"}, c.checkNoAlarm)
 	c.kubectl(t, "delete", "node", c.history.workersOf(service.Name)[0].Spec.NodeName, "--timeout=10m")
 	c.waitForReplicas(t, service.Name, nodeKind{buyer, cheapType, "second"})
 	c.waitForModelNodes(t, serviceReplicas+1)
@@ -130,11 +133,14 @@ func (c *usedCluster) renewNodes(t *testing.T, buyer string, labels map[string]s
 	c.setModelPool(t, "first", dearType)
 }
 
-// waitForReplicas waits until all replicas of a service are ready on nodes of one kind.
-func (c *usedCluster) waitForReplicas(t *testing.T, service string, want nodeKind) {
+// waitForReplicas waits until all replicas of a service are ready on nodes of one kind, and repeats some checks meanwhile.
+func (c *usedCluster) waitForReplicas(t *testing.T, service string, want nodeKind, checks ...func(*testing.T)) {
 	t.Helper()
 	began := time.Now()
 	eventually(t, 2*time.Minute, fmt.Sprint("all replicas to be on nodes like ", want), func(context.Context) (bool, string, error) {
+		for _, check := range checks {
+			check(t)
+		}
 		var got []nodeKind
 		for _, p := range c.history.workersOf(service) {
 			if isServing(&p) {
@@ -144,6 +150,21 @@ func (c *usedCluster) waitForReplicas(t *testing.T, service string, want nodeKin
 		return slices.Equal(got, slices.Repeat([]nodeKind{want}, serviceReplicas)), fmt.Sprint(got), nil
 	})
 	t.Logf("all replicas were on nodes like %v after %s", want, time.Since(began).Round(time.Second))
+}
+
+// checkNoAlarm fails if capmgr status asks for an administrator. It rightly says that kube-scheduler also allocates GPUs in this cluster.
+func (c *usedCluster) checkNoAlarm(t *testing.T) {
+	t.Helper()
+	if !c.hasCapmgr {
+		return
+	}
+	var o overview.Overview
+	failOn(t, json.Unmarshal([]byte(c.shell(t, "capmgr status --output=json --manager-address="+c.chart.LeaderAddress())), &o))
+	for _, p := range o.Problems {
+		if cause := p.Cause.String(); p.Class != overview.ResolvesItself && !strings.HasPrefix(cause, "Two schedulers") {
+			t.Errorf("routine work is reported as a problem: %s", cause)
+		}
+	}
 }
 
 func (c *usedCluster) waitForModelNodes(t *testing.T, want int) {
