@@ -271,7 +271,8 @@ func (nf *NodeFilter) fitsShunning(item *queue.Item) bool {
 // which needed only their room in the limit.
 func (nf *NodeFilter) fitsWithoutLeftovers(item *queue.Item) bool {
 	isVacatedForJob := !nf.AreWaived && !item.Gang.Serves() && !item.Gang.VictimsEvictedAt.IsZero()
-	if nf.Market == nil || !nf.hasLeftovers() || (!nf.mayWait(item) && !isVacatedForJob) || nf.finder.isBeyondAllWays(item) {
+	mayGetRoom := isVacatedForJob || (nf.hasLeftovers() && nf.mayWait(item))
+	if nf.Market == nil || !mayGetRoom || nf.finder.isBeyondAllWays(item) {
 		return false
 	}
 	defer nf.Journal.Rollback(nf.Journal.Checkpoint())
