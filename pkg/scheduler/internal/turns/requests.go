@@ -131,7 +131,10 @@ func (rq *requests) usePurchases(complete []*snapshot.CapacityRequest, claimants
 		return
 	}
 	for _, c := range claimants {
-		if item := rq.NextItem(c.Gang); c.Claim == rules.Vacated && item != nil && !rq.Buyers[c.Gang.ID] {
+		if c.Claim != rules.Vacated || rq.Buyers[c.Gang.ID] {
+			continue
+		}
+		if item := rq.NextItem(c.Gang); item != nil && rq.promises.HasPromise(item) { // Without one, the gang no longer waits for victims.
 			rq.Queues.Use(c.Gang, item.Request, snapshot.Resources{})
 			defer rq.Queues.Use(c.Gang, item.Request.Times(-1), snapshot.Resources{})
 		}
