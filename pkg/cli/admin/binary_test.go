@@ -1,3 +1,7 @@
+// The tests with the race detector are compiled with other flags than a release, so their size says nothing about it.
+
+//go:build !race
+
 package admin
 
 import (
