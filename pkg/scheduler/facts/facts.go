@@ -227,7 +227,7 @@ type Eviction struct {
 
 	// Successors has the pods that stand in for a gang that restarts. Their nodes are the destinations of the eviction.
 	Successors []*snapshot.Pod
-	// Destinations is set instead for the pods of a node that is replaced. These are always evicted, and never removed by a resize.
+	// Destinations is set instead for the pods of a node that is replaced.
 	Destinations []snapshot.Place
 }
 

@@ -43,12 +43,13 @@ type removal struct {
 	urgent bool
 }
 
-// removals returns, for each worker group, the evicted pods that can be removed by resizing the group.
+// removals returns, for each worker group, the evicted pods that can be removed by resizing the group. Workers that move are not among
+// them, because their group keeps its size, and only an eviction keeps their new places.
 func (gr *grants) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
 	for _, e := range gr.Evictions() {
 		g := e.Gang
-		if e.Whole || e.Destinations != nil || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.Now.Before(g.Ray.FieldConflictUntil) {
+		if e.Whole || e.Relocates || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.Now.Before(g.Ray.FieldConflictUntil) {
 			continue
 		}
 		for _, p := range e.Pods {
