@@ -35,7 +35,8 @@ func (s *search) mayRelocate(v *Victim) bool {
 
 // startsOver reports whether a victim is known to repeat all of its work after a move. That is an eviction in all but name.
 func startsOver(v *Victim) bool {
-	return v.isFragile && v.Gang.CheckpointInterval == 0 && v.Gang.CheckpointTime == 0
+	endsProgram := v.isFragile || (v.Whole && v.Gang.RunsRayJob())
+	return endsProgram && v.Gang.CheckpointInterval == 0 && v.Gang.CheckpointTime == 0
 }
 
 // staysInPlace reports whether a victim is never moved, because its owner has not chosen to make it preemptible, or because a move could
