@@ -19,6 +19,17 @@ type Room struct {
 	Kept map[string]bool
 	// IsDoubtful is true if the cloud has refused the last launch of such new nodes, or if they may lack the devices that the pods claim.
 	IsDoubtful bool
+
+	// orders has the new nodes, which count against the limits of queues.
+	orders []Order
+	queues []string
+}
+
+// SetAside counts the new nodes of a room against the limits, even if that exceeds them.
+func (m *Market) SetAside(r Room) {
+	for _, o := range r.orders {
+		m.Limits.Charge(r.queues, o.Group, o.Count)
+	}
 }
 
 // EmptyNode is an instance that runs no work and could be terminated to make room.
@@ -128,10 +139,9 @@ func (p *Purchase) MakeRoomWith(empty []EmptyNode, add func() bool) (Room, bool)
 	for _, usesEmpty := range []bool{true, false} {
 		checkpoint := p.Journal.Checkpoint()
 		room, ok := p.tryWithout(add, empty, usesEmpty)
-		orders, _ := p.Orders()
 		p.Journal.Rollback(checkpoint)
 		if ok {
-			p.charge(orders)
+			p.SetAside(room)
 			return room, true
 		}
 	}
@@ -147,7 +157,7 @@ func (p *Purchase) KeepRoom(pods []*snapshot.Pod) bool {
 	_, _ = p.Add(pods) // If this fails, there are no orders.
 	orders, _ := p.Orders()
 	p.Journal.Rollback(checkpoint)
-	p.charge(orders)
+	p.SetAside(Room{orders: orders, queues: p.queues})
 	return len(orders) > 0
 }
 
@@ -215,6 +225,7 @@ func (p *Purchase) tryWithout(add func() bool, empty []EmptyNode, usesEmpty bool
 	if p.exceedsLimits(orders) {
 		return Room{}, false
 	}
+	room.orders, room.queues = orders, p.queues
 	for _, n := range slices.Backward(empty) {
 		if room.Needed[n.ID] {
 			continue
@@ -242,11 +253,4 @@ func aboveMinimum(empty []EmptyNode) []EmptyNode {
 // exceedsLimits reports whether some orders exceed a limit. The orders must already be counted in the limits.
 func (p *Purchase) exceedsLimits(orders []Order) bool {
 	return slices.ContainsFunc(orders, func(o Order) bool { return p.Limits.IsOverdrawn(p.queues, o.Group) })
-}
-
-// charge counts orders against the limits, even if that exceeds them.
-func (p *Purchase) charge(orders []Order) {
-	for _, o := range orders {
-		p.Limits.Charge(p.queues, o.Group, o.Count)
-	}
 }

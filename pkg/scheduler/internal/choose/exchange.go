@@ -1,6 +1,7 @@
 package choose
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -17,6 +18,12 @@ import (
 // A scaling limit may be used up by nodes that do not suit a gang, and on which work runs that the gang could evict. These nodes are then
 // exchanged in three steps. evictForRoom evicts the work, makeRoom terminates the nodes when they are empty, and the gang buys its own. In
 // the meantime, HoldRoom keeps the victims from coming back to their old nodes.
+
+// exchange is the room that is being made for an item.
+type exchange struct {
+	item *queue.Item
+	room scaling.Room
+}
 
 // evictForRoom empties nodes that count against a limit.
 func (fi *Finder) evictForRoom(item *queue.Item, limit *limits.Exceeded) facts.Result {
@@ -83,8 +90,8 @@ func (fi *Finder) neededForRoom(item *queue.Item, victims []*preempt.Victim) []*
 	return victims
 }
 
-// findRoom tries out whether an item could buy its nodes once the leaving pods are gone and empty nodes are terminated. It prefers the
-// nodes of the earlier victims, and changes nothing.
+// findRoom tries out whether an item could buy its nodes once the leaving pods are gone and empty nodes are terminated. It leaves other
+// gangs the room of their exchanges, prefers the nodes of the earlier victims, and changes nothing.
 func (fi *Finder) findRoom(item *queue.Item, victims []*preempt.Victim) (scaling.Room, bool) {
 	if fi.Market == nil || fi.IsTruncated() {
 		return scaling.Room{}, false
@@ -95,6 +102,11 @@ func (fi *Finder) findRoom(item *queue.Item, victims []*preempt.Victim) (scaling
 		for _, p := range v.Pods {
 			rank[p.Node] = k + 1
 		}
+	}
+	fi.forgetExchange(item.Gang)
+	for _, other := range fi.exchanges {
+		fi.Market.SetAside(other.room)
+		maps.Copy(used, other.room.Needed)
 	}
 	inUse := func(name string) bool { return used[name] }
 	vacated := fi.Market.VacatedNodes(inUse, func(p *snapshot.Pod) bool { return p.Terminating || fi.Victims.IsEvicted(p) })
@@ -127,16 +139,30 @@ func (fi *Finder) HoldRoom(item *queue.Item) bool {
 			fi.room[item.Gang] = append(fi.room[item.Gang], node)
 		}
 	}
-	if before := fi.exchanging; len(room.Freed) > 0 && !room.IsDoubtful {
-		fi.exchanging = append(slices.Clip(before), item)
-		fi.Journal.Record(func() { fi.exchanging = before })
-		return true
+	if len(room.Freed) == 0 || room.IsDoubtful {
+		return false
 	}
-	return false
+	fi.forgetExchange(item.Gang)
+	fi.setExchanges(append(slices.Clip(fi.exchanges), exchange{item, room}))
+	return true
+}
+
+// forgetExchange stops setting room aside for a gang.
+func (fi *Finder) forgetExchange(g *gang.Info) {
+	if k := slices.IndexFunc(fi.exchanges, func(e exchange) bool { return e.item.Gang == g }); k >= 0 {
+		fi.setExchanges(slices.Concat(fi.exchanges[:k], fi.exchanges[k+1:]))
+	}
+}
+
+func (fi *Finder) setExchanges(exchanges []exchange) {
+	before := fi.exchanges
+	fi.exchanges = exchanges
+	fi.Journal.Record(func() { fi.exchanges = before })
 }
 
 // ReleaseRoom ends the reservations that HoldRoom has made for a gang. Once its pods have a place, other gangs may use what they leave free.
 func (fi *Finder) ReleaseRoom(g *gang.Info) {
+	fi.forgetExchange(g)
 	if held := fi.room[g]; len(held) > 0 {
 		fi.Nodes.Unreserve(slices.DeleteFunc(slices.Clone(held), func(n *placement.Node) bool { return n.Reservation == nil })...)
 		fi.room[g] = nil
@@ -147,11 +173,10 @@ func (fi *Finder) ReleaseRoom(g *gang.Info) {
 // SpoilsExchange reports whether the nodes that a gang has just added to its purchase take the room that is being made for another gang.
 // That gang would then have evicted in vain, and would evict again.
 func (fi *Finder) SpoilsExchange(g *gang.Info) bool {
-	return slices.ContainsFunc(fi.exchanging, func(item *queue.Item) bool {
-		if item.Gang == g {
-			return false
-		}
-		_, ok := fi.findRoom(item, nil)
+	defer fi.Journal.Rollback(fi.Journal.Checkpoint())
+	fi.forgetExchange(g)
+	return slices.ContainsFunc(fi.exchanges, func(e exchange) bool {
+		_, ok := fi.findRoom(e.item, nil)
 		return !ok
 	})
 }

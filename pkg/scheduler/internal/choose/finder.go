@@ -26,8 +26,8 @@ type Finder struct {
 	unusedNodes map[snapshot.GangID][]*snapshot.NodeGroup
 	// unschedulable has the results for pods that did not fit on free capacity, so that equal pods need not be tried.
 	unschedulable map[podSet]facts.Result
-	// exchanging has the items that can buy their nodes as soon as the nodes that were emptied for them have been terminated.
-	exchanging []*queue.Item
+	// exchanges has the gangs that can buy their nodes as soon as the nodes that were emptied for them have been terminated.
+	exchanges []exchange
 	// room has the nodes that HoldRoom has reserved for each gang.
 	room map[*gang.Info][]*placement.Node
 }
