@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/decision"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -160,6 +161,11 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 // attempt tries one way. If that fails, the caller has to roll back.
 func (ch *Chooser) attempt(item *queue.Item, w rules.Way, refusal *facts.Result) (found facts.Result) {
 	changes := len(ch.Nodes.Changes)
+	if w.StopsWork() { // A kept place uses up the quota of its queue, as the lost pods did.
+		kept := ch.Holds.placesInQueue(item)
+		ch.chargeStakes(kept, 1)
+		defer ch.chargeStakes(kept, -1)
+	}
 	switch {
 	case w.AsksAutoscaler:
 		found = ch.awaitAutoscaler(item)
@@ -184,6 +190,12 @@ func (ch *Chooser) attempt(item *queue.Item, w rules.Way, refusal *facts.Result)
 		found.Item, found.Placed = item, ch.Promises.withoutKept(ch.Nodes.PlacedSince(changes, item.Gang.ID))
 	}
 	return found
+}
+
+func (ch *Chooser) chargeStakes(stakes []preempt.Stake, sign int64) {
+	for _, s := range stakes {
+		ch.Queues.Use(s.Gang, s.Request.Times(sign), snapshot.Resources{})
+	}
 }
 
 // isStillAllowed checks the scaling limits for an item that was placed while other pods were off their nodes. These may have returned

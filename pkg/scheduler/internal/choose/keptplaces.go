@@ -78,6 +78,16 @@ func (hs *Holds) heldAgainst(item *queue.Item, places []*cluster.KeptPlace) (los
 	return losses
 }
 
+// placesInQueue returns the kept places of an item's own queue that it has to respect.
+func (hs *Holds) placesInQueue(item *queue.Item) (stakes []preempt.Stake) {
+	for _, p := range hs.places {
+		if g := p.Holder(); g.Queue == item.Gang.Queue && !hs.yieldsPlace(p, item, item.Request) {
+			stakes = append(stakes, preempt.Stake{Gang: g, Request: hs.stillOpen(p, p.Held).Request()})
+		}
+	}
+	return stakes
+}
+
 // yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's
 // request that does not count for its queue yet.
 func (hs *Holds) yieldsPlace(p *cluster.KeptPlace, item *queue.Item, uncharged snapshot.Resources) bool {
