@@ -13,7 +13,7 @@ import (
 func TestCommand(t *testing.T) {
 	shell, err := exec.LookPath("sh")
 	if err != nil {
-		t.Skip("there is no sh")
+		t.Skip("requires sh in the PATH")
 	}
 	passed := func(t rapid.TB, args ...string) {
 		out, err := exec.CommandContext(context.Background(), shell,
