@@ -122,7 +122,7 @@ func (s *search) cheapestSufficient(p needyPod, tried []*Victim) (one *Victim, r
 	one = s.cheapest(func(v *Victim) bool {
 		isEnough := !slices.ContainsFunc(tried, v.isSame) && slices.ContainsFunc(v.nodes, func(node string) bool {
 			n := s.Nodes.ByName[node]
-			return s.suffices(p, n, v) && s.allowedOn(p, n)(v)
+			return s.suffices(p, n, v) && s.isAllowedOn(p, n, v)
 		})
 		if !isEnough {
 			refused = append(refused, v)

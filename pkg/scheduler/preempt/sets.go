@@ -106,23 +106,22 @@ func (s *search) setOn(p needyPod, node string) victimSet {
 	if n == nil || s.Nodes.Excludes(p.Pod, n, p.in) || !s.Nodes.Suits(p.Pod, n.Node) {
 		return victimSet{node: node}
 	}
-	return s.smallestSet(node, s.allowedOn(p, n), func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
+	isAllowed := func(v *Victim) bool { return s.isAllowedOn(p, n, v) }
+	return s.smallestSet(node, isAllowed, func(victims []*Victim) bool { return s.suffices(p, n, victims...) })
 }
 
-// allowedOn returns a function that reports whether a victim has to give way to a pod on a node. Only what the node lacks is contested, so
-// a queue does not lose its GPUs because it is above its quota of a resource that is plentiful.
-func (s *search) allowedOn(p needyPod, n *placement.Node) func(*Victim) bool {
+// isAllowedOn reports whether a victim has to give way to a pod on a node. Only what the node lacks is contested, so a queue does not lose
+// its GPUs because it is above its quota of a resource that is plentiful.
+func (s *search) isAllowedOn(p needyPod, n *placement.Node, v *Victim) bool {
 	contested, isShort := contestedOn(n, p.RequestOn(n.Node))
-	return func(v *Victim) bool {
-		c := contest{contested, n.Allocatable.MilliGPU > 0}
-		if isShort && v.Request.MilliGPU == 0 { // It may hold the CPUs or the memory that the pod needs beside the GPUs.
-			c.MilliGPU = 0
-		}
-		helps := v.frees(c.Resources)
-		// Free GPUs are of no use to the preemptor while a gang that borrows GPUs holds the CPUs that it also needs.
-		c.MilliGPU = s.Request.MilliGPU
-		return (helps || v.frees(c.Resources)) && s.hasRight(v, c)
+	c := contest{contested, n.Allocatable.MilliGPU > 0}
+	if isShort && v.Request.MilliGPU == 0 { // It may hold the CPUs or the memory that the pod needs beside the GPUs.
+		c.MilliGPU = 0
 	}
+	helps := v.frees(c.Resources)
+	// Free GPUs are of no use to the preemptor while a gang that borrows GPUs holds the CPUs that it also needs.
+	c.MilliGPU = s.Request.MilliGPU
+	return (helps || v.frees(c.Resources)) && s.hasRight(v, c)
 }
 
 // smallestSet returns a sufficient set of allowed victims on a node. If elastic replicas are not enough, it tries evicting their whole
