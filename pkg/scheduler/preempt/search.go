@@ -39,6 +39,9 @@ type Cluster struct {
 	looksAhead bool // Now is in the future, and the search only tries out what would happen then.
 }
 
+// IsTrial reports whether the search only tries out what would happen once some protections have ended.
+func (c Cluster) IsTrial() bool { return !c.WaitsUntil.IsZero() }
+
 // HasEnded reports whether a protection or a delay is over, or will be by the time that is being tried out.
 func (c Cluster) HasEnded(until time.Time) bool {
 	return !until.After(c.Now) || !until.After(c.WaitsUntil)

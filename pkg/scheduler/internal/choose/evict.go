@@ -72,6 +72,9 @@ func (fi *Finder) awaitNewNodes(item *queue.Item, w rules.Way, changes int) fact
 // awaitCloudToEvict finds out whether the cloud is the only obstacle for pods that need both new nodes and victims. The status should then
 // say so, and the gang has to be tried again when the back-off ends.
 func (fi *Finder) awaitCloudToEvict(item *queue.Item) facts.Result {
+	if fi.Preemption.IsTrial() { // No status is written for it.
+		return facts.Result{}
+	}
 	trial := fi.TrialPurchase(item.Gang)
 	if !trial.IgnoreBackoffs() {
 		return facts.Result{}

@@ -35,8 +35,7 @@ func (ch *Chooser) HoldQuotas() {
 	owners := ch.findOwners(func(item *queue.Item) bool { return len(ch.Preemption.ProtectionEnds(item.Gang)) > 0 })
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
-			isTrial := !ch.Preemption.WaitsUntil.IsZero()
-			return !ch.awaitsProtections(o.Gang) || isTrial || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
+			return !ch.awaitsProtections(o.Gang) || ch.Preemption.IsTrial() || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
 		}
 		isTakenBy := func(found *facts.Result) bool { return owners.harmedBy(found)[k] }
 		ch.Holds.all = append(ch.Holds.all, hold{o.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
