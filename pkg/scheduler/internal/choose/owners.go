@@ -79,8 +79,8 @@ func (ch *Chooser) findOwners(matters func(*queue.Item) bool) *waitingOwners {
 			if !ch.isOwner(item) || !matters(item) {
 				continue
 			}
-			if start, canStart := ch.earliestStart(item); canStart {
-				owners.all = append(owners.all, owner{item, start, stoppedGPUs(ch.takeAt(item, start))})
+			if start, found := ch.takeEarliest(item); found.Holds {
+				owners.all = append(owners.all, owner{item, start, stoppedGPUs(found)})
 			}
 		}
 	}
@@ -93,18 +93,24 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	return isWithinQuota && (o == nil || !o.Result.Holds) && ch.Rules.Blocked(item) == nil
 }
 
-// earliestStart returns when an item can start, or false if no wait would help.
-func (ch *Chooser) earliestStart(item *queue.Item) (time.Time, bool) {
+// takeEarliest gives an item what it would get at the earliest time at which it can start. The result holds nothing if no wait would help.
+// The caller has to roll back.
+func (ch *Chooser) takeEarliest(item *queue.Item) (start time.Time, found facts.Result) {
+	checkpoint := ch.Journal.Checkpoint()
 	startsAt := func(at time.Time) bool {
-		defer ch.Journal.Rollback(ch.Journal.Checkpoint())
-		return ch.takeAt(item, at).Holds
+		ch.Journal.Rollback(checkpoint)
+		start, found = at, ch.takeAt(item, at)
+		return found.Holds
 	}
-	times := append([]time.Time{ch.Now}, ch.Preemption.ProtectionEnds(item.Gang)...)
-	last := len(times) - 1
-	if !startsAt(times[last]) {
-		return time.Time{}, false
+	ends := ch.Preemption.ProtectionEnds(item.Gang)
+	last := len(ends) - 1
+	if startsAt(ch.Now) || last < 0 || !startsAt(ends[last]) {
+		return start, found
 	}
-	return times[sort.Search(last, func(k int) bool { return startsAt(times[k]) })], true
+	if earliest := ends[sort.Search(last, func(k int) bool { return startsAt(ends[k]) })]; !start.Equal(earliest) {
+		startsAt(earliest)
+	}
+	return start, found
 }
 
 // waitingOwners judges borrowers for all owners at once.
