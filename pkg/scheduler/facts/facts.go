@@ -3,6 +3,7 @@
 package facts
 
 import (
+	"slices"
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -160,6 +161,9 @@ func (r *Result) needsAction() bool {
 	}
 	return !r.Terminating && r.Reason != plan.WaitingForPreemption && !r.WaitsForCapacity()
 }
+
+// AllVictims returns the victims that are evicted now, and those that are evicted when new nodes have come.
+func (r *Result) AllVictims() []*preempt.Victim { return slices.Concat(r.Victims, r.LaterVictims) }
 
 // Outcome is what a decision does with one gang.
 type Outcome struct {

@@ -1,7 +1,6 @@
 package preempt
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -98,7 +97,6 @@ type search struct {
 
 	victims    []*Victim
 	protected  *Protection // This is for the first victim that the preemptor may not evict yet.
-	tooYoung   *Protection // This is for the first victim that a minimum runtime protects.
 	spent      wait        // The victims so far require this wait.
 	hasRegrets bool        // Other victims might have led further.
 	passedOver []*Victim   // These are not evicted for a limit, because an attempt that began with one of them has failed.
@@ -168,14 +166,6 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 		c.Journal.Rollback(checkpoint)
 		return nil, nil, nil
 	}
-	if ok && err == nil && s.mayKeepQuotaLater() {
-		now, young := s.totalCost(), s.tooYoung
-		c.Journal.Rollback(checkpoint)
-		if c.keepsQuotaLater(p, &now) {
-			return nil, young, nil
-		}
-		s, ok, err = c.findVictims(p)
-	}
 	switch {
 	case !ok:
 		return nil, s.obstacle(p), err
@@ -203,23 +193,6 @@ func (s *search) mayKeepQuotaNextTime() bool {
 		return slices.Contains(s.growing, v.Gang.Queue) && s.queuesBelowQuota(v, 0) > 0
 	})
 }
-
-// mayKeepQuotaLater reports whether a search has taken a queue below its quota, and has passed over a victim for its minimum runtime.
-func (s *search) mayKeepQuotaLater() bool {
-	return s.tooYoung != nil && slices.ContainsFunc(s.victims, func(v *Victim) bool { return s.queuesBelowQuota(v, 0) > 0 })
-}
-
-// keepsQuotaLater reports whether the preemptor could take less of a quota than at some cost, once all minimum runtimes have ended. It then
-// has to wait for that. The minimum runtime of a small borrower would otherwise have a training within the quota stopped in its place.
-func (c Cluster) keepsQuotaLater(p Preemptor, now *cost) bool {
-	defer c.Journal.Rollback(c.Journal.Checkpoint())
-	c.WaitsUntil = c.Now.Add(math.MaxInt64)
-	s, ok, _ := c.findVictims(p) // An error will be reported when that time has come.
-	later := s.totalCost()
-	return ok && later[belowQuota] < now[belowQuota] && slices.Compare(later[:belowQuota], now[:belowQuota]) <= 0
-}
-
-func (s *search) totalCost() cost { return cost(supplier{search: s}.Cost()) }
 
 // run reports whether the preemptor's pods can be placed. It keeps its changes only if that takes victims.
 func (s *search) run() (ok bool, err error) {

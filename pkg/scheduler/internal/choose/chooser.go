@@ -139,7 +139,7 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 			ch.Pricer.priceBest(&c, refusal)
 			ch.Journal.Rollback(checkpoint)
 		}
-		found := ch.attempt(item, w, refusal)
+		found := ch.attemptUnlessQuotaIsKeptLater(item, w, within, refusal)
 		isApplied = found.Holds && ch.Pricer.keepIfCheaper(&c, w, &found)
 		if !isApplied {
 			ch.Journal.Rollback(checkpoint)

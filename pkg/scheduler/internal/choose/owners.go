@@ -159,13 +159,13 @@ func (ch *Chooser) leavesInTime(item *queue.Item, o owner) bool {
 
 // takeAt gives an item what it would get once the protections up to some time have ended. The caller has to roll back.
 func (ch *Chooser) takeAt(item *queue.Item, at time.Time) facts.Result {
-	defer func(current *snapshot.Gang) { ch.Current, ch.Preemption.WaitsUntil = current, time.Time{} }(ch.Current)
-	ch.Preemption.WaitsUntil = at
+	defer func(current *snapshot.Gang) { ch.Current = current }(ch.Current)
+	defer ch.pretendTime(at)()
 	return ch.Take(item, rules.Simple)
 }
 
 func stoppedGPUs(r facts.Result) (milliGPU int64) {
-	for _, v := range slices.Concat(r.Victims, r.LaterVictims) {
+	for _, v := range r.AllVictims() {
 		if !v.IsUnused() {
 			milliGPU += v.Request.MilliGPU
 		}

@@ -100,7 +100,7 @@ func (pc *Pricer) priceOf(c *comparison, w rules.Way, found *facts.Result) price
 		p.waiting = c.rates.ofLoss(item.Request, pc.timeToBoot(found))
 	}
 	var grace time.Duration
-	victims := slices.Concat(found.Victims, found.LaterVictims)
+	victims := found.AllVictims()
 	for _, v := range victims {
 		for _, pod := range v.Pods {
 			grace = max(grace, pod.TerminationGracePeriod())

@@ -90,7 +90,7 @@ func (ac *Accounts) evictsFromBilledNodes(found *facts.Result) bool {
 		n := ac.Snapshot.Node(p.Node)
 		return n != nil && (n.Group != "" || n.Price > 0)
 	}
-	for _, v := range slices.Concat(found.Victims, found.LaterVictims) {
+	for _, v := range found.AllVictims() {
 		if v.Gang.End == nil && slices.ContainsFunc(v.Pods, isOnBilledNode) {
 			return true
 		}

@@ -85,6 +85,11 @@ var (
 	}
 )
 
+// Preemptions has all ways in which a gang may stop any work that it outranks.
+var Preemptions = slices.DeleteFunc(slices.Concat(evictions, nodesAndEvictions, lastResorts), func(w Way) bool {
+	return !w.Evicts || w.Victims != preempt.Permitted
+})
+
 // These are the orders for a gang that does not fit on the capacity that is free, or will be soon. By default, the price decides. The
 // other orders follow from a PreemptionDelay, or from non-preemptible work that cannot wait.
 var (
