@@ -204,6 +204,8 @@ type Outcome struct {
 	AwaitsRestart bool
 	// PurchaseIsUnneeded is true if the pods of Purchase have turned out to fit without it.
 	PurchaseIsUnneeded bool
+	// SharesVictims is true if a victim of the gang was spared, because the victims of other gangs leave enough room for it too.
+	SharesVictims bool
 	// GaveWay is true if another gang has taken capacity that was held for this one. That happens at most once in a decision, so that two
 	// gangs cannot take it from each other forever.
 	GaveWay bool

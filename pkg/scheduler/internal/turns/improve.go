@@ -78,6 +78,7 @@ func (im *improver) takeBackEviction(e facts.Eviction) {
 		}
 	}
 	im.DropEvictions(e.Victim)
+	im.Outcome(e.Item.Gang).SharesVictims = true
 	for _, r := range im.promises.ResultsOf(e.Item) {
 		r.Victims = slices.DeleteFunc(slices.Clone(r.Victims), func(v *preempt.Victim) bool { return v == e.Victim })
 		if len(r.Victims) == 0 {

@@ -77,9 +77,10 @@ func (wr *Writer) unboundPlaces(o *facts.Outcome) (places []snapshot.Place) {
 
 // keepsTurn reports whether a gang has a claim to its places, although nothing was bought or evicted for it.
 //
-// A reservation goes on while the pods that it has waited for terminate. A gang that waits for other gangs' booting nodes gets a claim after
-// claimAfter, so that it is not overtaken forever. If they are spare nodes, it gets the claim at once. Without them it would have bought
-// its own, and nobody could have taken those away from it.
+// A reservation goes on while the pods that it has waited for terminate. So does the turn of a gang that shares the victims of others,
+// because a smaller victim might have done without it. A gang that waits for other gangs' booting nodes gets a claim after claimAfter, so
+// that it is not overtaken forever. If they are spare nodes, it gets the claim at once. Without them it would have bought its own, and
+// nobody could have taken those away from it.
 func (wr *Writer) keepsTurn(o *facts.Outcome) bool {
 	r := &o.Result
 	hasOtherClaim := r.AwaitsAutoscaler() || r.Purchase != nil || r.Progress != nil
@@ -87,7 +88,7 @@ func (wr *Writer) keepsTurn(o *facts.Outcome) bool {
 	case !r.Holds || hasOtherClaim || r.Reason == plan.Running:
 		return false
 	case r.Reason != plan.WaitingForNodes:
-		return o.HasReservation
+		return o.HasReservation || o.SharesVictims
 	}
 	patience := min(claimAfter, cmp.Or(wr.rules.PreemptionDelay(o.Info), claimAfter))
 	return o.HasReservation || slices.ContainsFunc(r.Placed, wr.isOnSpareNode) || wr.HasPassed(o.WaitingSince().Add(patience))
