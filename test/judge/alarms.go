@@ -17,7 +17,12 @@ func (j *Guarantees) hasCause(h Headline) bool {
 	return j.health.hasSlip || !j.now.Now.After(j.health.attemptFailedAt.Add(afterglow)) ||
 		slices.ContainsFunc(j.workloads, func(w *workload) bool { return names(w.GetName()) && j.needsAttention(w) }) ||
 		slices.ContainsFunc(j.now.machines, func(m *machine) bool { return j.now.isReportable(m, h) }) ||
-		slices.ContainsFunc(j.now.Queues, func(q *queuev2.Queue) bool { return names(q.Name) && j.mayExceedBudget(q.Name) })
+		slices.ContainsFunc(j.now.Queues, func(q *queuev2.Queue) bool { return names(q.Name) && j.mayExceedLimit(q) })
+}
+
+// mayExceedLimit reports whether a queue is beyond its budget or its limit. The latter happens when a deleted child is created again.
+func (j *Guarantees) mayExceedLimit(q *queuev2.Queue) bool {
+	return j.mayExceedBudget(q.Name) || j.now.gpusIn(q.Name) > gpuLimitOf(q)
 }
 
 // needsAttention reports whether a workload has had nodes without working, lacks its lost pods, or is a service that lacks pods. capmgr sees
