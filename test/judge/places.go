@@ -45,7 +45,7 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 		w.place, w.workingSince, w.restarts = j.placeAfterLoss(w, isByCapmgr), time.Time{}, w.restarts+1
 	}
 	// A preemption shows only when its beneficiary starts. A job may also fail just after it has lost an elastic worker to one.
-	if w.place != nil && w.place.lostAt.Sub(w.preemptedAt).Abs() < time.Minute {
+	if w.place != nil && w.place.lostAt.Sub(w.preemptedAt) < time.Minute {
 		w.place = nil
 	}
 	p := w.place

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 )
 
@@ -33,6 +34,8 @@ type stop struct {
 	started map[*workload][]*pod
 	// wasKeptWaiting is true if the victim has not started again at once.
 	wasKeptWaiting bool
+	// isForced is true if the victim had lost a node, or was losing one. Such a stop is not judged, but may turn out to be a preemption.
+	isForced bool
 	// others has the work that could have been stopped instead.
 	others []candidate
 }
@@ -43,7 +46,7 @@ func holdsGPUs(p *pod) bool { return p.isBound() && p.MilliGPU > 0 }
 func (j *Guarantees) noteStops() {
 	for _, w := range j.workloads {
 		pods := only(w.stopped, holdsGPUs)
-		if len(pods) == 0 || w.hasEnded() || w.workingSince.IsZero() || slices.ContainsFunc(w.stopped, isLosingNode) {
+		if len(pods) == 0 || w.hasEnded() || w.workingSince.IsZero() && w.place == nil {
 			continue
 		}
 		if j.isIdle(w) && j.now.hasIdlePolicy(w.queue) {
@@ -52,6 +55,7 @@ func (j *Guarantees) noteStops() {
 		}
 		isWhole := !slices.ContainsFunc(w.pods, (*pod).runs)
 		s := &stop{victim: w, pods: pods, isWhole: isWhole, before: j.before, after: j.now, started: map[*workload][]*pod{}}
+		s.isForced = w.workingSince.IsZero() || slices.ContainsFunc(w.stopped, isLosingNode)
 		lost := total(only(j.now.stoppedSince(j.before), func(p *pod) bool { return p.queue == w.queue && !hasEnded(p.workload) }), gpusOf)
 		for _, other := range j.workloads {
 			needed := other.leastDemand()
@@ -91,7 +95,7 @@ func (j *Guarantees) followStops(steps []*step) {
 			s.victim.preemptedAt = s.after.Now
 		}
 		isOver := age >= handoverWithBoot || age >= handoverTime && s.isBack()
-		if isOver {
+		if isOver && !s.isForced {
 			j.judgeStop(s)
 		}
 		return isOver
@@ -106,10 +110,18 @@ func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
 }
 
 // isPreemption reports whether work with the right to stop the victim has started in its place. That work may have used other nodes, and only
-// the victim's room in a limit, but the victim cannot have come back at once then.
+// the victim's room in a limit. Unless other work has ended since, the victim cannot have come back at once then.
 func (s *stop) isPreemption() bool {
 	started := s.startedBy(s.preemptors)
-	return len(started) > 0 && (s.wasKeptWaiting || slices.ContainsFunc(started, s.isOnItsNodes))
+	return len(started) > 0 && (s.wasKeptWaiting || slices.ContainsFunc(started, s.isOnItsNodes) || s.lackedRoomFor(started))
+}
+
+// lackedRoomFor reports whether the limit of one of the victim's queues had no room for some pods when the victim was stopped.
+func (s *stop) lackedRoomFor(pods []*pod) bool {
+	return slices.ContainsFunc(s.after.path(s.victim.queue), func(q *queuev2.Queue) bool {
+		added := total(only(pods, func(p *pod) bool { return s.after.isIn(p.queue, q.Name) }), gpusOf)
+		return added > 0 && s.before.workingIn(q.Name)+added > gpuLimitOf(q)
+	})
 }
 
 // isBack reports whether the victim has started again.
