@@ -83,6 +83,11 @@ func causeTexts(r *facts.Result) resultTexts {
 			message:    message.Format("it would borrow GPUs that %s needs for the quota of its queue", r.Awaited.Ref().Mention()),
 			nextAction: message.Plain("It can borrow what is left once that workload has started"),
 		}
+	case facts.ReservedForExchange:
+		return resultTexts{
+			message:    message.Format("its nodes would take the room in a scaling limit that is being made for %s", r.Awaited.Ref().Mention()),
+			nextAction: message.Plain("It can use what is left once that workload has its nodes"),
+		}
 	case facts.PurchaseFailed:
 		return resultTexts{
 			message:    message.Plain("the purchase of nodes for it has just failed"),

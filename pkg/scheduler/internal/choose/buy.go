@@ -124,8 +124,8 @@ func (fi *Finder) AwaitCloud(u *scaling.Unavailable) facts.Result {
 
 // awaitPurchase returns the result for an item whose pods were placed as part of their gang's purchase.
 func (fi *Finder) awaitPurchase(item *queue.Item) facts.Result {
-	if fi.SpoilsExchange(item.Gang) {
-		return facts.Result{}
+	if other := fi.SpoiledExchange(item.Gang); other != nil {
+		return heldBack(item, other, facts.ReservedForExchange)
 	}
 	purchase := fi.PurchaseOf(item.Gang)
 	orders, ready := purchase.Orders()

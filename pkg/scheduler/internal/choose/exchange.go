@@ -170,13 +170,15 @@ func (fi *Finder) ReleaseRoom(g *gang.Info) {
 	}
 }
 
-// SpoilsExchange reports whether the nodes that a gang has just added to its purchase take the room that is being made for another gang.
-// That gang would then have evicted in vain, and would evict again.
-func (fi *Finder) SpoilsExchange(g *gang.Info) bool {
+// SpoiledExchange returns the gang whose room is taken by the nodes that another has just added to its purchase, or nil if there is none.
+// That gang would have evicted in vain, and would evict again.
+func (fi *Finder) SpoiledExchange(buyer *gang.Info) *gang.Info {
 	defer fi.Journal.Rollback(fi.Journal.Checkpoint())
-	fi.forgetExchange(g)
-	return slices.ContainsFunc(fi.exchanges, func(e exchange) bool {
-		_, ok := fi.findRoom(e.item, nil)
-		return !ok
-	})
+	fi.forgetExchange(buyer)
+	for _, e := range fi.exchanges {
+		if _, ok := fi.findRoom(e.item, nil); !ok {
+			return e.item.Gang
+		}
+	}
+	return nil
 }

@@ -111,7 +111,7 @@ func (rn *renewer) obstacleToRequests(r *renewal, t *trial) plan.NodeObstacle {
 		}
 	}
 	awaitsProbe := func(p *scaling.Purchase) bool { return rn.Market.Postponed([]*scaling.Purchase{p})[p] }
-	if slices.ContainsFunc(t.purchases, awaitsProbe) || rn.finder.SpoilsExchange(nil) {
+	if slices.ContainsFunc(t.purchases, awaitsProbe) || rn.finder.SpoiledExchange(nil) != nil {
 		return plan.AwaitsTurn
 	}
 	return rn.obstacleToPurchase(r)
