@@ -29,26 +29,38 @@ func newImprover(tu *Turns) *improver {
 // placed must still fit without it.
 func (im *improver) improve() {
 	servesSeveral := len(im.promises.Made) > 1 || (len(im.promises.Made) == 1 && slices.ContainsFunc(im.Evictions(), im.isExchange))
-	if len(im.Evictions()) > 1 && servesSeveral && choose.AreFew(im.promises.Made) {
-		// The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come first.
-		whole := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return !e.Whole })
-		parts := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return e.Whole })
-		for _, e := range append(whole, parts...) {
-			im.takeBackEviction(e)
-		}
-		im.turns.scheduleQueues(nothing)
+	if len(im.Evictions()) > 1 && servesSeveral {
+		im.takeBackEvictions()
 	}
 	if im.Market == nil {
 		return
 	}
+	hasRearranged := false
 	for _, o := range im.SortedOutcomes() {
 		im.takeBackPurchase(o)
 		if len(im.promises.Made) > 0 && len(o.Bind) <= choose.MaxRearrangedPods && !im.IsTruncated() {
 			for _, n := range slices.Backward(im.Nodes.RunningOnlyFor(o.Bind)) {
-				im.takeBackNode(o, n)
+				hasRearranged = im.takeBackNode(o, n) || hasRearranged
 			}
 		}
 	}
+	if hasRearranged && len(im.Evictions()) > 0 { // The nodes that are used now may leave more of a scaling limit.
+		im.takeBackEvictions()
+	}
+}
+
+// takeBackEvictions tries to do without each victim. The elastic pods of a gang can stay only if the rest of it stays, so whole gangs come
+// first.
+func (im *improver) takeBackEvictions() {
+	if !choose.AreFew(im.promises.Made) {
+		return
+	}
+	whole := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return !e.Whole })
+	parts := slices.DeleteFunc(slices.Clone(im.Evictions()), func(e facts.Eviction) bool { return e.Whole })
+	for _, e := range append(whole, parts...) {
+		im.takeBackEviction(e)
+	}
+	im.turns.scheduleQueues(nothing)
 }
 
 // takeBackEviction lets a victim stay if the gangs that have a right to its capacity can do without it. Gangs that have only counted on
@@ -132,10 +144,10 @@ func (im *improver) takeBackPurchase(o *facts.Outcome) {
 	o.PurchaseIsUnneeded = im.promises.Rearrange(append(im.promises.Movable(), own), nil)
 }
 
-// takeBackNode binds a gang elsewhere if that leaves a billed node empty, and uses no other empty node instead.
-func (im *improver) takeBackNode(o *facts.Outcome, node *placement.Node) {
+// takeBackNode binds a gang elsewhere if that leaves a billed node empty, and uses no other empty node instead. It reports whether it did.
+func (im *improver) takeBackNode(o *facts.Outcome, node *placement.Node) bool {
 	if im.BoughtFor(o.Info, node.Node) || im.promises.KeepsDestinations(o.Info) {
-		return
+		return false
 	}
 	own := choose.Promise{Item: cmp.Or(o.Result.Item, &queue.Item{Gang: o.Info})}
 	for _, c := range o.Bind {
@@ -148,5 +160,5 @@ func (im *improver) takeBackNode(o *facts.Outcome, node *placement.Node) {
 			used[im.Nodes.NodeOf(p)] = true
 		}
 	}
-	im.promises.Rearrange(promises, nil)
+	return im.promises.Rearrange(promises, nil)
 }
