@@ -63,6 +63,7 @@ func (m *Memory) AddLosses(s, previous *snapshot.Snapshot, intentOf func(uid str
 	})
 	gangs := m.gangsWithLosses(s, func(l *Loss) bool { return len(l.Pods) > 0 })
 	for workload, l := range m.Losses {
+		l.awaitHungNodes(s)
 		l.Successors.Seen = len(l.Successors.among(gangs[workload]))
 		if _, open := l.Split(assumedPods(gangs[workload])); len(open.Pods) > 0 {
 			if s.Losses == nil {
@@ -96,6 +97,15 @@ func (m *Memory) HoldsNode(s *snapshot.Snapshot, node string) bool {
 		}
 	}
 	return false
+}
+
+// awaitHungNodes postpones the end of the pods that are stuck on nodes which are not ready. A program often fails before its node is known
+// to hang.
+func (l *Loss) awaitHungNodes(s *snapshot.Snapshot) {
+	isLate := func(p snapshot.LostPod) bool { return stuckUntil(s, p.Node, p.UID).After(p.GoneAt) }
+	if slices.ContainsFunc(l.Pods, isLate) {
+		l.editPods(func(p *snapshot.LostPod) { p.GoneAt = times.Latest(p.GoneAt, stuckUntil(s, p.Node, p.UID)) })
+	}
 }
 
 func (l *Loss) expectedUntil(owner Intent) time.Time {

@@ -209,14 +209,21 @@ func (c *gangChange) goneAt(p *snapshot.Pod) time.Time {
 	if k < 0 {
 		return at
 	}
-	if !n.NotReadySince.IsZero() {
-		at = times.Latest(at, n.NotReadySince.Add(c.current.Scheduling.UnreadyNodeTimeout))
-	}
+	at = times.Latest(at, stuckUntil(c.current, p.Node, p.UID))
 	end := cmp.Or(n.Pods[k].TerminatesBy, at.Add(p.TerminationGracePeriod()))
 	return times.Latest(at, times.Earliest(end, at.Add(snapshot.PlaceTimeout)))
 }
 
-// noteDeparture corrects that estimate when a pod leaves its gang.
+// stuckUntil returns when a hung node is removed together with a pod. It is zero if the node is ready, or no longer has the pod.
+func stuckUntil(s *snapshot.Snapshot, node, uid string) time.Time {
+	n := s.Node(node)
+	if n == nil || n.NotReadySince.IsZero() || !slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return p.UID == uid }) {
+		return time.Time{}
+	}
+	return n.NotReadySince.Add(s.Scheduling.UnreadyNodeTimeout)
+}
+
+// noteDeparture corrects the estimate of goneAt when a pod leaves its gang.
 func (c *gangChange) noteDeparture(p *snapshot.LostPod) {
 	if former := memberOf(c.before, p.UID); former != nil && memberOf(c.after, p.UID) == nil {
 		p.GoneAt = c.goneAt(former)
