@@ -9,13 +9,15 @@ import (
 )
 
 // NodesToTerminateEarly returns the steps that terminate empty nodes before their idle time is over, because they count against a limit
-// that keeps work waiting. These are the nodes that a Room frees, and the cordoned nodes in groups that have reached a limit. planned has
-// the other terminations of the decision.
+// that keeps work waiting. These are the nodes that a Room frees, and the cordoned or hung nodes in groups that have reached a limit.
+// planned has the other terminations of the decision.
 func (m *Market) NodesToTerminateEarly(room Room, reached []*limits.Exceeded, planned []plan.Step) (steps []plan.Step) {
 	s := m.Snapshot
-	if len(room.Freed) == 0 && !slices.ContainsFunc(m.Nodes.Notable, func(n *snapshot.Node) bool { return n.Cordoned }) {
+	isUnusable := func(n *snapshot.Node) bool { return n.Cordoned || !n.NotReadySince.IsZero() }
+	if len(room.Freed) == 0 && !slices.ContainsFunc(m.Nodes.Notable, isUnusable) {
 		return nil
 	}
+	hung := FindHungNodes(s, m.Nodes.Notable)
 	isPlanned := map[string]bool{} // The key is the instance ID.
 	for _, step := range planned {
 		if t, ok := step.(plan.TerminateNode); ok {
@@ -40,6 +42,8 @@ func (m *Market) NodesToTerminateEarly(room Room, reached []*limits.Exceeded, pl
 			switch {
 			case isAtLimit && n.Cordoned && isRemovable(n) && !isRequested(s, i.ID):
 				step.Cause = plan.NodeCordoned
+			case isAtLimit && hung.hasOnlyLostPods(n):
+				step.Cause = plan.NodeHung
 			case room.Freed[i.ID]:
 				step.Cause = plan.NodeGivesWay
 			default:

@@ -50,6 +50,21 @@ func (h HungNodes) TerminationOf(n *snapshot.Node) time.Time {
 	return times.Earliest(n.NotReadySince.Add(timeout), h.blocksSince(n))
 }
 
+// hasOnlyLostPods reports whether a node that will be terminated anyway has only deleted pods, and some of them have yet to be replaced.
+// It then gives way to a purchase as an empty node does.
+func (h HungNodes) hasOnlyLostPods(n *snapshot.Node) bool {
+	if !h.snapshot.Scheduling.EndsBlockingNodes || h.TerminationOf(n).IsZero() {
+		return false
+	}
+	stays := func(p *snapshot.Pod) bool { return !p.BelongsToNode && p.TerminatesBy.IsZero() }
+	for _, loss := range h.snapshot.Losses {
+		if slices.ContainsFunc(n.Pods, func(p *snapshot.Pod) bool { return loss.Has(p.UID) }) {
+			return !slices.ContainsFunc(n.Pods, stays)
+		}
+	}
+	return false
+}
+
 // blocksSince returns from when a node only holds up the replacement of its pods, or zero if it does not. Kubernetes has then given up all
 // of them, so they would be stopped even if the node recovered.
 func (h HungNodes) blocksSince(n *snapshot.Node) (since time.Time) {
