@@ -52,9 +52,10 @@ func (hs *Holds) stillOpen(p *cluster.KeptPlace, loss snapshot.Loss) snapshot.Lo
 			continue
 		}
 		if isCharged := g.HasMinimum || (o != nil && (o.Result.Holds || !o.Moving.IsZero())); !isCharged {
-			continue // A promise keeps nodes for the pods, but no room in their queue.
+			continue
 		}
-		for _, c := range hs.Nodes.PlacedSince(0, g.ID) {
+		// A promise keeps nodes for the pods, but no room in their queue.
+		for _, c := range hs.finder.promises.withoutKept(hs.Nodes.PlacedSince(0, g.ID)) {
 			served = append(served, c.Pod)
 		}
 	}

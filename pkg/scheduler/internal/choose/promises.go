@@ -170,6 +170,16 @@ func (pr *Promises) HasPromise(item *queue.Item) bool {
 	return !slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.promised[p] == nil })
 }
 
+// KeptRequest returns the request of the pods of a gang that are kept on their promised nodes. They do not count for their queue yet.
+func (pr *Promises) KeptRequest(g *gang.Info) (request snapshot.Resources) {
+	for _, c := range pr.Nodes.PlacedSince(0, g.ID) {
+		if pr.kept[c.Pod] {
+			request = request.Add(c.Pod.Request)
+		}
+	}
+	return request
+}
+
 // IsStillOccupied reports whether terminating pods use a place that is kept for an item.
 func (pr *Promises) IsStillOccupied(item *queue.Item) bool {
 	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool { return pr.kept[p] && pr.promised[p].Free() != pr.promised[p].FreeSoon() })

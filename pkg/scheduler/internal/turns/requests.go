@@ -124,19 +124,17 @@ func (rq *requests) neverStarts(b *snapshot.CapacityRequest, g *gang.Info, progr
 	return rq.accounts.BudgetSpent(g, nil)
 }
 
-// usePurchases starts the gangs whose nodes are all usable. They go before all other claims, so the room that victims have left in the
+// usePurchases starts the gangs whose nodes are all usable. They go before all other claims, so the room that evictions have left in the
 // limits of Queues is set aside meanwhile, as their nodes are.
 func (rq *requests) usePurchases(complete []*snapshot.CapacityRequest, claimants []rules.Claimant) {
 	if len(complete) == 0 {
 		return
 	}
 	for _, c := range claimants {
-		if c.Claim != rules.Vacated || rq.Buyers[c.Gang.ID] {
-			continue
-		}
-		if item := rq.NextItem(c.Gang); item != nil && rq.promises.HasPromise(item) { // Without one, the gang no longer waits for victims.
-			rq.Queues.Use(c.Gang, item.Request, snapshot.Resources{})
-			defer rq.Queues.Use(c.Gang, item.Request.Times(-1), snapshot.Resources{})
+		if c.Claim <= rules.Vacated && !rq.Buyers[c.Gang.ID] {
+			kept := rq.promises.KeptRequest(c.Gang)
+			rq.Queues.Use(c.Gang, kept, snapshot.Resources{})
+			defer rq.Queues.Use(c.Gang, kept.Times(-1), snapshot.Resources{})
 		}
 	}
 	for _, b := range complete {
