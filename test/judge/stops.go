@@ -110,18 +110,41 @@ func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
 }
 
 // isPreemption reports whether work with the right to stop the victim has started in its place. That work may have used other nodes, and only
-// the victim's room in a limit. Unless other work has ended since, the victim cannot have come back at once then.
+// the victim's room in a limit.
 func (s *stop) isPreemption() bool {
 	started := s.startedBy(s.preemptors)
-	return len(started) > 0 && (s.wasKeptWaiting || slices.ContainsFunc(started, s.isOnItsNodes) || s.lackedRoomFor(started))
+	hasUsedItsRoom := s.wasKeptWaiting || s.lackedRoomFor(started) || s.lackedRoomForNodesOf(started)
+	return len(started) > 0 && (hasUsedItsRoom || slices.ContainsFunc(started, s.isOnItsNodes))
 }
 
-// lackedRoomFor reports whether the limit of one of the victim's queues had no room for some pods when the victim was stopped.
+// lackedRoomFor reports whether the limit of one of the victim's queues would have had no room for some pods if the victim had stayed.
 func (s *stop) lackedRoomFor(pods []*pod) bool {
 	return slices.ContainsFunc(s.after.path(s.victim.queue), func(q *queuev2.Queue) bool {
 		added := total(only(pods, func(p *pod) bool { return s.after.isIn(p.queue, q.Name) }), gpusOf)
-		return added > 0 && s.before.workingIn(q.Name)+added > gpuLimitOf(q)
+		return added > 0 && s.after.workingIn(q.Name)+total(s.pods, gpusOf)+added > gpuLimitOf(q)
 	})
+}
+
+// lackedRoomForNodesOf reports whether a limit of the cluster had no room for the new nodes of some pods when the victim was stopped. Empty
+// nodes do not count, because they could have been terminated instead.
+func (s *stop) lackedRoomForNodesOf(pods []*pod) bool {
+	var used, bought []charge
+	for _, m := range only(s.before.machines, func(m *machine) bool { return len(m.pods) > 0 || m.request != nil }) {
+		used = append(used, m.whole())
+	}
+	isCounted := map[string]bool{}
+	for _, p := range only(pods, s.isOnNewNode) {
+		if !isCounted[p.machine.ID] {
+			isCounted[p.machine.ID], bought = true, append(bought, p.machine.whole())
+		}
+	}
+	return slices.ContainsFunc(s.before.clusterLimits(), func(l limit) bool {
+		return l.sum(bought) > 0 && l.sum(used)+l.sum(bought) > l.most+rounding
+	})
+}
+
+func (s *stop) isOnNewNode(p *pod) bool {
+	return p.machine != nil && s.after.machine(p.machine.ID) == nil
 }
 
 // isBack reports whether the victim has started again.
@@ -140,8 +163,18 @@ func (s *stop) isBackOnTheSameNodes() bool {
 	return s.isBack() && !slices.ContainsFunc(s.pods, hasLeft) && !slices.ContainsFunc(started, func(p *pod) bool { return !s.isOnItsNodes(p) })
 }
 
+// hadNodesBoughtForMove reports whether the victim has gone on to nodes that were bought to replace others. Whoever has used its old nodes
+// since was not the reason for the stop.
+func (s *stop) hadNodesBoughtForMove() bool {
+	return slices.ContainsFunc(s.started[s.victim], func(p *pod) bool {
+		return p.machine != nil && slices.ContainsFunc(s.before.requests, func(r *request) bool {
+			return r.Spec.Gang.ReplacesNode() && slices.ContainsFunc(r.machines, func(m *machine) bool { return m.ID == p.machine.ID })
+		})
+	})
+}
+
 func (j *Guarantees) judgeStop(s *stop) {
-	isMovedAside := s.isBack() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
+	isMovedAside := s.isBack() && !s.hadNodesBoughtForMove() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
 	hasBeenUnlucky := func(w *workload) bool {
 		return w.Object == nil || w.hasEnded() || j.health.obstacleAt.After(s.after.Now)
 	}

@@ -55,9 +55,8 @@ func (w *workload) lostTimeAt(now time.Time) time.Duration {
 func (j *Guarantees) checkChoice(s *stop, takers []*workload) {
 	w := s.victim
 	takers = only(takers, func(taker *workload) bool { return len(s.started[taker]) > 0 })
-	isOnNewNode := func(p *pod) bool { return p.machine != nil && s.after.machine(p.machine.ID) == nil }
 	own := s.after.queues[w.queue]
-	if !s.isWhole || own == nil || w.Object == nil || !w.isRayJob() || j.isIdle(w) || slices.ContainsFunc(s.startedBy(takers), isOnNewNode) {
+	if !s.isWhole || own == nil || w.Object == nil || !w.isRayJob() || j.isIdle(w) || slices.ContainsFunc(s.startedBy(takers), s.isOnNewNode) {
 		return
 	}
 	isForOtherQueues := !slices.ContainsFunc(takers, func(taker *workload) bool { return taker.queue == w.queue })
