@@ -25,6 +25,8 @@ type place struct {
 	had float64
 	// wasOnSpot is true if capmgr had chosen Spot nodes for it.
 	wasOnSpot bool
+	// hasLostNode is true if the loss was not a failure of its program. Only then does a spent monthly budget not hold it back.
+	hasLostNode bool
 	// perGPU is the cheapest charge for one GPU among the pods that it had.
 	perGPU charge
 	// overtaken says who has taken its room in a limit at overtakenAt.
@@ -63,7 +65,8 @@ func (j *Guarantees) checkPlace(w *workload, steps []*step, isByCapmgr bool) {
 			p.overtaken, p.overtakenAt = text, j.now.Now
 		}
 	}
-	j.track(&p.unservedSince, !isServed && !w.awaitsMoreThanItHad() && j.health.obstacleAt.Before(p.goneAt.Add(-2*time.Hour)))
+	mayWait := w.awaitsMoreThanItHad() || !p.hasLostNode && j.mayLackBudget(w)
+	j.track(&p.unservedSince, !isServed && !mayWait && j.health.obstacleAt.Before(p.goneAt.Add(-2*time.Hour)))
 	switch {
 	case j.since(p.overtakenAt) > returnTime:
 		j.violated(KeepsPlace, "waiting work takes the place of lost pods", "%s still lacks %g GPUs, %s after %s",
@@ -99,6 +102,7 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
 			kept = &place{lostAt: j.now.Now, goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
+			kept.hasLostNode = slices.ContainsFunc(w.stopped, isLosingNode)
 			kept.wasOnSpot, kept.leavesUntil = p.isOnSpotUnasked(), j.now.Now.Add(leavingTime)
 		}
 	}
