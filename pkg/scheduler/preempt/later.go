@@ -29,5 +29,5 @@ func (c Cluster) costOfEvicting(p Preemptor, victims []*Victim) cost {
 	for _, v := range victims {
 		s.evict(v)
 	}
-	return cost(supplier{search: &s}.Cost())
+	return s.totalCost()
 }

@@ -103,6 +103,9 @@ type search struct {
 	growing    []string    // These queues have a victim that was passed over, because the decision starts more of its pods.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
+	takesLargeFirst     bool // See findVictims.
+	hasEvictedForLimits bool
+
 	keepsBudgets    bool // PodDisruptionBudgets hold even if they have timed out.
 	mayBreakBudgets bool // Such a budget was in the way.
 
@@ -175,16 +178,39 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	return s.victims, s.protected, nil
 }
 
-// findVictims runs a search, and reports whether it has placed the preemptor's pods. It breaks a budget only if there is no other way.
+// findVictims runs a search, and reports whether it has placed the preemptor's pods. Room in a limit comes from the cheapest victims first.
+// These may use up what their queue borrows without being enough, so a search that takes a quota is repeated with the large ones first.
 func (c Cluster) findVictims(p Preemptor) (s *search, ok bool, err error) {
+	checkpoint := c.Journal.Checkpoint()
+	if s, ok, err = c.searchOnce(p, false); !ok || err != nil || !s.hasEvictedForLimits {
+		return s, ok, err
+	}
+	first := s.totalCost()
+	if first[belowQuota] == 0 {
+		return s, true, nil
+	}
+	c.Journal.Rollback(checkpoint)
+	s, ok, err = c.searchOnce(p, true)
+	if second := s.totalCost(); err != nil || (ok && second.compare(&first) <= 0) {
+		return s, ok, err
+	}
+	c.Journal.Rollback(checkpoint)
+	return c.searchOnce(p, false)
+}
+
+// searchOnce runs a search with one order of victims. It breaks a budget only if there is no other way.
+func (c Cluster) searchOnce(p Preemptor, takesLargeFirst bool) (s *search, ok bool, err error) {
 	s = new(c.newSearch(p))
-	s.keepsBudgets = true
+	s.takesLargeFirst, s.keepsBudgets = takesLargeFirst, true
 	if ok, err = s.run(); !ok && err == nil && s.mayBreakBudgets {
 		*s = c.newSearch(p)
+		s.takesLargeFirst = takesLargeFirst
 		ok, err = s.run()
 	}
 	return s, ok, err
 }
+
+func (s *search) totalCost() cost { return cost(supplier{search: s}.Cost()) }
 
 // mayKeepQuotaNextTime reports whether a search has taken a queue below its quota, and has passed over other work of that queue which is
 // protected only during this decision.
@@ -282,38 +308,6 @@ func (s *search) isDisproportionate() bool {
 		s.protected = &Protection{Victim: largest, TooLarge: true}
 	}
 	return true
-}
-
-// evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible.
-func (s *search) evictForLimits() bool {
-	for {
-		exceeded := s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated)
-		if exceeded == nil {
-			return true
-		}
-		victim := s.victimFor(exceeded)
-		if victim == nil {
-			return false
-		}
-		s.evict(victim)
-	}
-}
-
-// victimFor returns the cheapest victim that frees some of an exceeded limit, or nil if there is none. A queue that is above its share of
-// the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
-func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
-	helps := func(v *Victim) bool {
-		counts := (!exceeded.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
-		return counts && exceeded.Resource.Of(v.Request) > 0 && !slices.ContainsFunc(s.passedOver, v.isSame)
-	}
-	for range s.rounds {
-		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
-			if victim := s.cheapest(func(v *Victim) bool { return helps(v) && s.mayEvict(v, contested) }); victim != nil {
-				return victim
-			}
-		}
-	}
-	return nil
 }
 
 // rounds begins each round that may find other victims than the rounds before it.

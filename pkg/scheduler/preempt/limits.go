@@ -1,0 +1,71 @@
+package preempt
+
+import (
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// This file finds the victims that make room within the limits of Queues. It does not matter on which nodes they run.
+
+// evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible.
+func (s *search) evictForLimits() bool {
+	for {
+		exceeded := s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated)
+		if exceeded == nil {
+			return true
+		}
+		victim := s.victimFor(exceeded)
+		if victim == nil {
+			return false
+		}
+		s.evict(victim)
+		s.hasEvictedForLimits = true
+	}
+}
+
+// victimFor returns the cheapest victim that frees some of an exceeded limit, or nil if there is none. A queue that is above its share of
+// the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
+func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
+	helps := func(v *Victim) bool {
+		counts := (!exceeded.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
+		return counts && exceeded.Resource.Of(v.Request) > 0 && !slices.ContainsFunc(s.passedOver, v.isSame)
+	}
+	for range s.rounds {
+		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
+			accept := func(v *Victim) bool { return helps(v) && s.mayEvict(v, contested) }
+			if s.takesLargeFirst && len(s.victims) < maxRearranged {
+				accept = s.onlyLargestBorrowed(exceeded, accept)
+			}
+			if victim := s.cheapest(accept); victim != nil {
+				return victim
+			}
+		}
+	}
+	return nil
+}
+
+// onlyLargestBorrowed narrows a choice to the victims that free most of what a limit lacks, and leave their queues their quota. It returns
+// the choice unchanged if there are none.
+func (s *search) onlyLargestBorrowed(exceeded *queue.Exceeded, accept func(*Victim) bool) func(*Victim) bool {
+	useOf := func(v *Victim) int64 {
+		if s.queuesBelowQuota(v, v.Request.MilliGPU) > 0 || !accept(v) {
+			return 0
+		}
+		return min(exceeded.Resource.Of(v.Request), exceeded.Used+exceeded.Requested-exceeded.Allowed)
+	}
+	var most int64
+	for _, q := range s.index.queues {
+		for _, v := range s.candidates(q) {
+			s.Nodes.Evaluated++
+			if v = s.remaining(v); v != nil {
+				most = max(most, useOf(v))
+			}
+		}
+	}
+	if most == 0 {
+		return accept
+	}
+	return func(v *Victim) bool { return useOf(v) == most }
+}
