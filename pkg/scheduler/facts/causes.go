@@ -46,7 +46,9 @@ func (c Cause) passes() bool {
 }
 
 // IsHold reports whether the cause is room that is held for another gang.
-func (c Cause) IsHold() bool { return c == ReservedLimit || c == ReservedQuota || c == ReservedForExchange }
+func (c Cause) IsHold() bool {
+	return c == ReservedLimit || c == ReservedQuota || c == ReservedForExchange
+}
 
 // RequestCause is why a condition of a CapacityRequest is set.
 type RequestCause int

@@ -206,8 +206,7 @@ type Outcome struct {
 	PurchaseIsUnneeded bool
 	// SharesVictims is true if a victim of the gang was spared, because the victims of other gangs leave enough room for it too.
 	SharesVictims bool
-	// GaveWay is true if another gang has taken capacity that was held for this one. That happens at most once in a decision, so that two
-	// gangs cannot take it from each other forever.
+	// GaveWay is true if another gang has taken capacity that was held for this one.
 	GaveWay bool
 
 	BlockedNode *snapshot.Node // BlockedNode is a node whose BlockedDrain has pods of the gang, or nil.

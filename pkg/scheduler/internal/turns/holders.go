@@ -110,7 +110,7 @@ func evictedPods(victims []*preempt.Victim) (pods int) {
 // work.
 func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome) {
 	for _, v := range r.Victims {
-		if o := tu.Outcomes[v.Gang]; o != nil && !r.Relocated && tu.canGiveWay(o) && !slices.Contains(holders, o) {
+		if o := tu.Outcomes[v.Gang]; o != nil && !r.Relocated && tu.canGiveWayTo(o, item) && !slices.Contains(holders, o) {
 			holders = append(holders, o)
 		}
 	}
@@ -119,10 +119,11 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 	}
 	mayTakeAny := tu.rules.MayStopWork(item)
 	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
-		if isBuyer := tu.rules.ClaimOf(h.Info) == rules.Bought && !onlyAwaitsAutoscaler(h); isBuyer && r.Victims == nil {
+		isBuyer := awaitsOwnNodes(h) || (tu.rules.ClaimOf(h.Info) == rules.Bought && !onlyAwaitsAutoscaler(h))
+		if isBuyer && r.Victims == nil {
 			continue // An item that has to wait anyway gets these nodes when they are usable, and need not buy more.
 		}
-		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWay(h) && !slices.Contains(holders, h)
+		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWayTo(h, item) && !slices.Contains(holders, h)
 		if isOpen && tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.Charged(), IsCharged: true}) {
 			holders = append(holders, h)
 		}
@@ -161,12 +162,18 @@ func (tu *Turns) reservedInTheWay(item *queue.Item, r *facts.Result) (nodes []st
 	return nodes
 }
 
+// canGiveWayTo is like canGiveWay for one item. A gang gives way again only to a gang that has never done so, which keeps two gangs from
+// taking capacity from each other forever.
+func (tu *Turns) canGiveWayTo(o *facts.Outcome, item *queue.Item) bool {
+	return (!o.GaveWay || !tu.Outcome(item.Gang).GaveWay) && tu.canGiveWay(o)
+}
+
 // canGiveWay reports whether a gang has got capacity that can still be taken back. It cannot if this decision buys or evicts for the gang,
 // or starts it on nodes that were bought for it.
 func (tu *Turns) canGiveWay(o *facts.Outcome) bool {
 	buys := o.Purchase != nil && o.Purchase.Pods() != nil
 	startsOnBought := tu.Buyers[o.ID] && len(o.Bind) > 0
-	if o.GaveWay || o.Charged().IsZero() || buys || startsOnBought {
+	if o.Charged().IsZero() || buys || startsOnBought {
 		return false
 	}
 	return !slices.ContainsFunc(tu.Evictions(), func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
