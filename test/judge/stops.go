@@ -91,7 +91,7 @@ func (j *Guarantees) followStops(steps []*step) {
 			}
 		}
 		s.wasKeptWaiting = s.wasKeptWaiting || age >= handoverTime && !s.isBack()
-		if s.isPreemption() {
+		if s.isPreemption() || j.wasUnlucky(s) {
 			s.victim.preemptedAt = s.after.Now
 		}
 		isOver := age >= handoverWithBoot || age >= handoverTime && s.isBack()
@@ -173,19 +173,22 @@ func (s *stop) hadNodesBoughtForMove() bool {
 	})
 }
 
+// wasUnlucky reports whether a workload that had the right to a stop has ended since, or may have been refused its nodes.
+func (j *Guarantees) wasUnlucky(s *stop) bool {
+	return slices.ContainsFunc(s.awaited, func(w *workload) bool {
+		return w.Object == nil || w.hasEnded() || j.health.obstacleAt.After(s.after.Now)
+	})
+}
+
 func (j *Guarantees) judgeStop(s *stop) {
 	isMovedAside := s.isBack() && !s.hadNodesBoughtForMove() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
-	hasBeenUnlucky := func(w *workload) bool {
-		return w.Object == nil || w.hasEnded() || j.health.obstacleAt.After(s.after.Now)
-	}
 	switch {
 	case s.isRenewal() && s.isBack():
 	case s.isPreemption():
 		j.checkChoice(s, s.preemptors)
 	case isMovedAside:
 		j.checkChoice(s, s.movers)
-	case slices.ContainsFunc(s.awaited, hasBeenUnlucky):
-		s.victim.preemptedAt = s.after.Now
+	case j.wasUnlucky(s):
 	case s.victim.Object != nil && !s.isRenewal():
 		j.countMove(s)
 		j.checkMove(s)
