@@ -132,7 +132,9 @@ func (rn *renewer) keepSuccessors(r *renewal, obstacle plan.NodeObstacle) {
 		return
 	}
 	for _, n := range rn.successorsOf(rn.Snapshot.Renewals[r.node.Name]) {
-		rn.AwaitedNodes = append(rn.AwaitedNodes, n.Name, n.InstanceID)
+		if n.Reservation == nil { // A gang may be waiting for its termination.
+			rn.AwaitedNodes = append(rn.AwaitedNodes, n.Name, n.InstanceID)
+		}
 	}
 }
 
