@@ -27,7 +27,7 @@ func (fi *Finder) evict(item *queue.Item, w rules.Way) facts.Result {
 	if !buys {
 		p := preemptorOf(item, placement.Search{UpTo: w.UpTo, IsHopeless: fi.isBeyondAllWays(item)})
 		p.Victims, p.IsGentle = w.Victims, w.Gentle
-		victims, protected, err = fi.Preemption.Evict(p)
+		victims, protected, err = fi.victimsFor(item, p)
 	} else if !fi.hasUnusedNodeFor(item) {
 		victims, err = fi.VictimsBeside(fi.PurchaseOf(g), item, w.Victims)
 	}
