@@ -162,6 +162,9 @@ func (r *Result) needsAction() bool {
 	return !r.Terminating && r.Reason != plan.WaitingForPreemption && !r.WaitsForCapacity()
 }
 
+// HasVictims reports whether the result evicts any pods, now or later.
+func (r *Result) HasVictims() bool { return len(r.Victims)+len(r.LaterVictims) > 0 }
+
 // AllVictims returns the victims that are evicted now, and those that are evicted when new nodes have come.
 func (r *Result) AllVictims() []*preempt.Victim { return slices.Concat(r.Victims, r.LaterVictims) }
 

@@ -46,7 +46,7 @@ func (ch *Chooser) cheapestWithEmptyNodes(item *queue.Item, within rules.Scope, 
 // keep failing takes whatever there is, and so does a service that no longer answers.
 func (ch *Chooser) DearGroups(item *queue.Item, found *facts.Result) (groups []string) {
 	g := item.Gang
-	if !found.Holds || ch.Starts == nil || len(ch.Snapshot.NodeGroups) < 2 || len(found.Victims)+len(found.LaterVictims) > 0 {
+	if !found.Holds || ch.Starts == nil || len(ch.Snapshot.NodeGroups) < 2 || found.HasVictims() {
 		return nil
 	}
 	headStart := ch.Pricer.timeToBoot(found) // The gang waits that long in any case, and its own nodes may have been booting already.

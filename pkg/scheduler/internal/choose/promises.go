@@ -54,19 +54,19 @@ func (pr *Promises) KeepPromise(g *gang.Info, c rules.Claim) {
 	if len(places) == 0 && !pr.Buyers[g.ID] {
 		return
 	}
-	minimum, elastic := pr.WaitingPods(g)
+	minimum, elastic := pr.waitingPods(g)
 	minimum, places = pr.putBack(minimum, places)
 	if c >= rules.Bought { // These claims give elastic pods no right to the capacity that other gangs could use.
 		places = slices.DeleteFunc(places, func(p place) bool { return !pr.BoughtFor(g, p.node.Node) })
 	}
 	elastic, _ = pr.putBack(elastic, places)
 	if pr.Buyers[g.ID] {
-		pr.PutOnBoughtNodes(g, minimum, elastic)
+		pr.putOnBoughtNodes(g, minimum, elastic)
 	}
 }
 
-// WaitingPods returns the pods of a gang that have neither had their turn nor been put back.
-func (pr *Promises) WaitingPods(g *gang.Info) (minimum, elastic []*snapshot.Pod) {
+// waitingPods returns the pods of a gang that have neither had their turn nor been put back.
+func (pr *Promises) waitingPods(g *gang.Info) (minimum, elastic []*snapshot.Pod) {
 	o := pr.Outcome(g)
 	if !o.Result.Holds {
 		minimum = slices.Clone(g.Missing)
@@ -100,9 +100,9 @@ func areAlike(a, b *snapshot.Pod) bool {
 	return a.Group == b.Group && a.Class == b.Class && a.Request == b.Request
 }
 
-// PutOnBoughtNodes puts pods on the nodes that were bought for their gang. The largest go first, because a worker with one GPU could
+// putOnBoughtNodes puts pods on the nodes that were bought for their gang. The largest go first, because a worker with one GPU could
 // otherwise take the only node that suits a worker with four.
-func (pr *Promises) PutOnBoughtNodes(g *gang.Info, minimum, elastic []*snapshot.Pod) {
+func (pr *Promises) putOnBoughtNodes(g *gang.Info, minimum, elastic []*snapshot.Pod) {
 	if g.MissingRequest.MilliGPU > 0 { // A head is usually meant for another node.
 		minimum = slices.DeleteFunc(minimum, func(p *snapshot.Pod) bool { return p.Request.MilliGPU == 0 })
 	}

@@ -63,14 +63,8 @@ func (tu *Turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.O
 		}
 		tu.giveWay(h)
 	}
-	for _, h := range holders { // The nodes that were bought for a holder stay its own.
-		if tu.Buyers[h.ID] {
-			minimum, elastic := tu.promises.WaitingPods(h.Info)
-			tu.promises.PutOnBoughtNodes(h.Info, minimum, elastic)
-		}
-	}
 	second := tu.chooser.Schedule(item)
-	if second.Holds && (!first.Holds || evictedPods(second.Victims) < evictedPods(first.Victims)) {
+	if second.Holds && (!first.Holds || evictedPods(second.AllVictims()) < evictedPods(first.AllVictims())) {
 		tu.reserver.postpone(postponed)
 		return second, holders
 	}
@@ -83,7 +77,7 @@ func (tu *Turns) scheduleOverHolders(item *queue.Item) (facts.Result, []*facts.O
 
 // inTheWay returns the holders and the reserved nodes that may improve the result of an item.
 func (tu *Turns) inTheWay(item *queue.Item, r *facts.Result) (holders []*facts.Outcome, reserved []string) {
-	if r.Holds && r.Victims == nil {
+	if r.Holds && !r.HasVictims() {
 		return nil, nil
 	}
 	defer tu.Journal.Rollback(tu.Journal.Checkpoint())
@@ -120,7 +114,7 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 	mayTakeAny := tu.rules.MayStopWork(item)
 	for _, h := range slices.Concat(tu.holders, tu.movingHolders(item, r)) {
 		isBuyer := awaitsOwnNodes(h) || (tu.rules.ClaimOf(h.Info) == rules.Bought && !onlyAwaitsAutoscaler(h))
-		if isBuyer && r.Victims == nil {
+		if isBuyer && !r.HasVictims() {
 			continue // An item that has to wait anyway gets these nodes when they are usable, and need not buy more.
 		}
 		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWayTo(h, item) && !slices.Contains(holders, h)
@@ -146,7 +140,7 @@ func (tu *Turns) movingHolders(item *queue.Item, r *facts.Result) []*facts.Outco
 // mayTakeHeld reports whether an item would otherwise wait or evict.
 func mayTakeHeld(r *facts.Result) bool {
 	waits := !r.Holds && r.WaitsForCapacity()
-	return waits || r.Victims != nil
+	return waits || r.HasVictims()
 }
 
 // reservedInTheWay returns the nodes that are reserved for gangs which an item could evict as soon as they have started.
