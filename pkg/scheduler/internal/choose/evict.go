@@ -98,6 +98,7 @@ func (fi *Finder) VictimsBeside(p *scaling.Purchase, item *queue.Item, kind pree
 	search := func() {
 		fi.Journal.Rollback(checkpoint)
 		err = p.AddWith(item.Pods, func(s placement.Search) (ok bool, err error) {
+			s.AnyCost = s.AnyCost || fi.Preemption.IsTrial() // Nothing will be bought, so the offers need not be compared.
 			preemptor := preemptorOf(item, s)
 			preemptor.Victims = kind
 			victims, _, err = fi.Preemption.Evict(preemptor)
