@@ -71,6 +71,17 @@ func limitQueues(t *Team, _ *v1alpha1.Config) {
 	t.changeQueues(func(_ int, q *queuev2.QueueSpec) { q.Resources.GPU.Limit = float64(t.share()) })
 }
 
+// limitParent puts all queues below one whose limit they have reached.
+func limitParent(t *Team, _ *v1alpha1.Config) {
+	free := queuev2.QueueResource{Quota: unlimited, Limit: unlimited, OverQuotaWeight: 1}
+	gpu := queuev2.QueueResource{Quota: float64(t.gpus), Limit: float64(t.gpus), OverQuotaWeight: 1}
+	t.world.PutQueue(&queuev2.Queue{
+		ObjectMeta: metav1.ObjectMeta{Name: "department"},
+		Spec:       queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: gpu, CPU: free, Memory: free}},
+	})
+	t.changeQueues(func(_ int, q *queuev2.QueueSpec) { q.ParentQueue = "department" })
+}
+
 // borrow gives the quota of the odd queues to the even ones, which may then reclaim from them.
 func borrow(t *Team, _ *v1alpha1.Config) {
 	t.changeQueues(func(queue int, q *queuev2.QueueSpec) { q.Resources.GPU.Quota = float64(2 * t.share() * (1 - queue%2)) })

@@ -32,10 +32,11 @@ var Obstacles = []Obstacle{
 	{"limit of the Queue", plan.WaitingForQuota, 180, 5, changes{liftLimits, limitQueues}},
 	{"maxNodes of the cluster", plan.ScalingLimitReached, 400, 20, changes{liftLimits, limitNodes}},
 	{"maxNodes, with unequal weights", plan.ScalingLimitReached, 500, 160, changes{liftLimits, limitNodes, shareByWeight}},
-	{"limit of the NodePool", plan.ScalingLimitReached, 2900, 190, changes{liftLimits, limitNodePool}},
+	{"limit of the NodePool", plan.ScalingLimitReached, 1600, 190, changes{liftLimits, limitNodePool}},
 	{"shortage", plan.CapacityUnavailable, 3600, 90, changes{liftLimits, sellOut}},
-	{"pause after failed launches", plan.CapacityUnavailable, 2500, 190, changes{liftLimits, rejectLaunches}},
-	{"pause, with protected borrowers", plan.CapacityUnavailable, 4900, 620, changes{liftLimits, rejectLaunches, borrow, protect}},
+	{"pause after failed launches", plan.CapacityUnavailable, 1200, 190, changes{liftLimits, rejectLaunches}},
+	{"pause, with protected borrowers", plan.CapacityUnavailable, 4000, 620, changes{liftLimits, rejectLaunches, borrow, protect}},
+	{"parent, with protected borrowers", plan.WaitingForQuota, 1200, 400, changes{liftLimits, limitParent, borrow, protect}},
 	{"fixed nodes, with protected borrowers", plan.NoNodeFits, 290, 130, changes{fixNodes, borrow, protect}},
 }
 
