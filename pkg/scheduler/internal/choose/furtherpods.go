@@ -13,7 +13,7 @@ import (
 // its next worker needs a larger one that would have been enough for both.
 
 // victimsFor evicts the victims that an item needs on the existing nodes, and places its pods. If whole gangs have to stop, it prefers
-// those that also suit the further pods of the item's gang. It evicts nothing for these pods yet.
+// those that also suit the further pods of the item's gang. It evicts nothing for these pods yet, and takes no quota for them.
 func (fi *Finder) victimsFor(item *queue.Item, p preempt.Preemptor) ([]*preempt.Victim, *preempt.Protection, error) {
 	checkpoint := fi.Journal.Checkpoint()
 	victims, protected, err := fi.Preemption.Evict(p)
@@ -25,6 +25,7 @@ func (fi *Finder) victimsFor(item *queue.Item, p preempt.Preemptor) ([]*preempt.
 	if len(all.Pods) == len(item.Pods) {
 		return victims, protected, nil
 	}
+	tookQuota := fi.Preemption.TakesQuota(item.Gang, victims)
 	fi.Journal.Rollback(checkpoint)
 	if victims, _, err = fi.Preemption.Evict(preemptorOf(all, placement.Search{UpTo: p.Search.UpTo})); victims != nil {
 		for _, pod := range all.Pods[len(item.Pods):] {
@@ -32,7 +33,7 @@ func (fi *Finder) victimsFor(item *queue.Item, p preempt.Preemptor) ([]*preempt.
 		}
 		victims, err = fi.Preemption.Needed(p, victims)
 	}
-	if len(victims) > 0 || err != nil {
+	if err != nil || (len(victims) > 0 && (tookQuota || !fi.Preemption.TakesQuota(item.Gang, victims))) {
 		return victims, protected, err
 	}
 	fi.Journal.Rollback(checkpoint)
@@ -40,7 +41,11 @@ func (fi *Finder) victimsFor(item *queue.Item, p preempt.Preemptor) ([]*preempt.
 }
 
 // withFurtherPods returns an item together with the elastic pods that its gang wants next, as far as the quota of its queue covers them.
+// There are none while another gang of the queue waits, because that gang may get the quota first, or have room held for it.
 func (fi *Finder) withFurtherPods(item *queue.Item) *queue.Item {
+	if slices.ContainsFunc(fi.Queues.Waiting(item.Gang.Queue), func(o *queue.Item) bool { return o.Gang != item.Gang }) {
+		return item
+	}
 	all, q := new(*item), fi.Queues.Of(item.Gang.Queue)
 	all.Pods = slices.Clip(all.Pods)
 	for _, u := range fi.Outcome(item.Gang).Open {
