@@ -4,6 +4,7 @@ package queue
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -33,6 +34,9 @@ type Tree struct {
 	total snapshot.Resources
 	// changed is true if the fair shares have to be computed again.
 	changed bool
+
+	// absent has the argument of SetAbsent.
+	absent map[string]snapshot.Resources
 
 	pastUsage map[string]snapshot.Shares
 	kValue    float64
@@ -217,6 +221,24 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 	} else {
 		leaf.waiting = slices.Delete(leaf.waiting, at, at+1)
 	}
+}
+
+// SetAbsent says what each leaf queue needs for lost pods whose replacements do not exist yet. That counts as requested, or other queues
+// would get a larger fair share in the meantime, and with it the right to the place of these pods.
+func (t *Tree) SetAbsent(absent map[string]snapshot.Resources) {
+	if maps.Equal(absent, t.absent) {
+		return
+	}
+	add := func(sign int64) {
+		for name, request := range t.absent {
+			for q := t.ByName[name]; q != nil; q = q.Parent {
+				q.Requested = q.Requested.Add(request.Times(sign))
+			}
+		}
+	}
+	add(-1)
+	t.absent, t.changed = absent, true
+	add(1)
 }
 
 // Use changes the allocated and leaving amounts of a gang's queue and its ancestors, and records the change in the journal. Both amounts

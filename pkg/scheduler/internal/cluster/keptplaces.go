@@ -81,6 +81,19 @@ func (s *State) keepPlace(workload string, gangs []*gang.Info) *KeptPlace {
 	return p
 }
 
+// absentRequests returns, for each queue, the part of its held pods that no gang requests at the moment.
+func absentRequests(places []*KeptPlace) map[string]snapshot.Resources {
+	absent := map[string]snapshot.Resources{}
+	for _, p := range places {
+		request, name := p.Held.Request(), p.Held.Admission.Queue
+		for _, g := range p.Gangs {
+			request = request.Sub(g.Requested)
+		}
+		absent[name] = absent[name].Add(request.Max(snapshot.Resources{}))
+	}
+	return absent
+}
+
 // Holder returns a gang with the name and the rights of the workload, even if none exists at the moment.
 func (p *KeptPlace) Holder() *gang.Info {
 	if p.Awaited != nil {

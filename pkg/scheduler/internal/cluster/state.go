@@ -118,6 +118,7 @@ func (s *State) Update(snap *snapshot.Snapshot) {
 	s.Nodes.Update(snap, scaling.Upcoming(snap))
 	s.Queues.LastStarts = snap.LastStarts
 	s.Queues.SetPastUsage(cmp.Or(snap.PastUsage, &snapshot.PastUsage{}).Allocation, snap.KValue)
+	s.Queues.SetAbsent(absentRequests(s.KeptPlaces))
 	s.Queues.Begin(s.Nodes.Total)
 }
 
