@@ -73,12 +73,11 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	switch {
 	case s.Queues.ByName[name] == nil:
 		return fair || s.own.Guarantees(s.Request, own.Parent)
-	case quota && s.exceeds(other, contested, other.Quota):
-		return true
 	case s.exceeds(other, snapshot.GPU.Only(contested), other.Quota) && s.own.Guarantees(s.Request, own.Parent):
 		return true
 	}
-	return fair && s.exceeds(other, contested, snapshot.ResourceLimit(other.Keeps)) && !s.hasNewLimit(name, contested)
+	isOwed := quota && s.exceeds(other, contested, other.Quota) || fair && s.exceeds(other, contested, snapshot.ResourceLimit(other.Keeps))
+	return isOwed && !s.hasNewLimit(name, contested)
 }
 
 // wouldLoseTo reports whether the GPU quota of another queue would let its gangs evict the preemptor in turn. They then do not give way
@@ -112,7 +111,7 @@ func (s *search) mayReclaimAny(q *queueVictims) bool {
 	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request)
 }
 
-// hasNewLimit reports whether a queue has just got a limit below what it uses. That lowers its fair share too, but it may be a mistake.
+// hasNewLimit reports whether a queue has just got a limit below what it uses. Its shares fall with it, but it may be a mistake.
 func (s *search) hasNewLimit(name string, contested snapshot.Resources) bool {
 	since, isAbove := s.Queues.ByName[name].AboveLimitSince(contested)
 	if !isAbove {
