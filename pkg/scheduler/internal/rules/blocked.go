@@ -35,8 +35,8 @@ func (ru *Rules) ObstacleOf(item *queue.Item, needsAll bool) *facts.Result {
 	if r := ru.NotAdmitted(g); r != nil {
 		return r
 	}
-	if slip := ru.Slips[g.ID]; slip.Refusal != nil && item.Unit != nil && !slices.Contains(slip.Restored, item.Unit.Order) {
-		return slip.Refusal
+	if r := ru.refusalDespiteLoss(item); r != nil {
+		return r
 	}
 	if item.Unit == nil {
 		var limit *queue.Exceeded

@@ -1,6 +1,8 @@
 package rules
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -11,6 +13,21 @@ import (
 func (ru *Rules) IsHeldUpByQueue(g *gang.Info) bool {
 	_, isAboveLimit := ru.Queues.ByName[g.Queue].AboveLimitSince(g.Requested)
 	return isAboveLimit || ru.RefusalOfQueue(g) != nil
+}
+
+// refusalDespiteLoss returns why the queue refuses an item of a gang that may get its lost pods back. That applies to the pods that the gang
+// did not have, and to all of them once this decision has given their room to other work.
+func (ru *Rules) refusalDespiteLoss(item *queue.Item) *facts.Result {
+	g := item.Gang
+	slip := ru.Slips[g.ID]
+	if slip.Refusal == nil {
+		return nil
+	}
+	isAdditional := item.Unit != nil && !slices.Contains(slip.Restored, item.Unit.Order)
+	if isAdditional || slices.Contains(ru.TakenLosses, g.ReplacedBy()) {
+		return slip.Refusal
+	}
+	return nil
 }
 
 // KeepsPurchase reports whether nodes are kept for pods of a gang that its queue or its budget does not let start at the moment. That ends
