@@ -192,7 +192,11 @@ func (b *binder) prepareBind(ctx context.Context, g *gangBind) error {
 // assumeBound tells the cache that all pods of a gang are bound. If any assignment is stale, it changes nothing and returns false.
 func (b *binder) assumeBound(step plan.Bind) bool {
 	for _, a := range step.Assignments {
-		if obstacle := b.cache.BindObstacle(types.UID(a.UID), a.Node); obstacle != "" {
+		obstacle := b.cache.BindObstacle(types.UID(a.UID), a.Node)
+		if obstacle == "" && b.cache.ExpectsUnusedGPUHolder(a.Node) {
+			obstacle = "the holder of a shared GPU is still on its way to the node"
+		}
+		if obstacle != "" {
 			b.log.V(1).Info("Skipped stale bind", "gang", step.Gang.String(), "pod", a.Pod, "reason", obstacle)
 			return false
 		}

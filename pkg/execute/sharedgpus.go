@@ -48,6 +48,9 @@ func (h *gpuHolders) hold(ctx context.Context, pods []plan.Assignment) (_ map[st
 			defer cancel()
 			_ = h.awaitCached(briefly, gpus) // Some of them may not have been created.
 		}
+		for group := range gpus {
+			h.cache.ForgetGPUHolder(group)
+		}
 	}()
 	for _, a := range pods {
 		for _, group := range a.GPUGroups {
@@ -94,6 +97,9 @@ func (h *gpuHolders) create(ctx context.Context, group, node string) error {
 	}
 	if h.config.Image == "" {
 		return errors.New("capmgr was started without the flag --image, which the chart sets")
+	}
+	if !h.cache.AssumeGPUHolder(group, node) {
+		return fmt.Errorf("the pods that were to share a GPU of node %s no longer exist", node)
 	}
 	_, err := h.kube.CoreV1().Pods(h.config.Namespace).Create(ctx,
 		h.config.Holder(group, node), metav1.CreateOptions{})

@@ -1,16 +1,20 @@
 package execute_test
 
 import (
+	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes/fake"
+	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	ktesting "k8s.io/client-go/testing"
 
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
@@ -114,4 +118,61 @@ func TestDeleteUnusedHolder(t *testing.T) {
 	if err != nil || len(left.Items) > 0 {
 		t.Errorf("%d pods are left, error %v", len(left.Items), err)
 	}
+}
+
+// TestLateHolder deletes a pod while the API server is still creating its holder. The next pod must not be bound to that GPU before the
+// holder has arrived, because the kubelet would reject one of the two.
+func TestLateHolder(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		e, _ := newExecutor(t, &fakeCloud{})
+		api := &slowHolders{arrives: make(chan struct{})}
+		e.Kube, e.GPUHolders = api, sharing.HolderConfig{Namespace: configuration().LeaderElection.Namespace, Image: "capmgr"}
+		e.Cache.Nodes().OnAdd(&corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: "n"}}, true)
+		bind := func(name string, annotations map[string]string, groups ...string) *corev1.Pod {
+			pod := &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: name, UID: types.UID(name), Annotations: annotations},
+				Spec:       corev1.PodSpec{SchedulerName: "capmgr", Containers: []corev1.Container{{Name: "main"}}},
+			}
+			e.Cache.Pods().OnAdd(pod, true)
+			step := plan.Bind{Gang: train, Assignments: []plan.Assignment{{Namespace: "ml", Pod: name, UID: name, Node: "n", GPUGroups: groups}}}
+			step.Gang.UID = name
+			if err := e.Execute(t.Context(), &plan.Plan{Steps: []plan.Step{step}}); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			return pod
+		}
+
+		e.Cache.Pods().OnDelete(bind("part", map[string]string{"gpu-fraction": "0.5"}, "g"))
+		bind("whole", nil)
+		if n := api.bound.Load(); n != 0 {
+			t.Errorf("%d pods are bound while the holder is on its way, want none", n)
+		}
+		close(api.arrives)
+		e.Wait()
+		bind("whole", nil)
+		if n := api.bound.Load(); n != 1 {
+			t.Errorf("%d pods are bound after the creation has failed, want 1", n)
+		}
+	})
+}
+
+// slowHolders is an API server that takes long to refuse the creation of a holder.
+type slowHolders struct {
+	stuck
+	arrives chan struct{}
+}
+
+func (s *slowHolders) CoreV1() corev1client.CoreV1Interface { return s }
+
+func (s *slowHolders) Pods(string) corev1client.PodInterface { return s }
+
+func (s *slowHolders) Create(context.Context, *corev1.Pod, metav1.CreateOptions) (*corev1.Pod, error) {
+	<-s.arrives
+	return nil, apierrors.NewServiceUnavailable("unavailable")
+}
+
+func (s *slowHolders) Bind(context.Context, *corev1.Binding, metav1.CreateOptions) error {
+	s.bound.Add(1)
+	return nil
 }

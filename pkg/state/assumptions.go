@@ -19,6 +19,8 @@ type assumptions struct {
 	nodes *nodeCache
 
 	byPod map[types.UID]assumedPod
+	// holders has the node of each GPU group whose holder capmgr is creating.
+	holders map[string]string
 	// draining has the nodes that capmgr is about to terminate. Their taint may not have been observed yet.
 	draining map[string]bool
 	// terminating holds the instances that capmgr has terminated before their nodes were known, each with the time of that call.
@@ -31,6 +33,7 @@ func newAssumptions(t *tracker, pods *podCache, nodes *nodeCache) *assumptions {
 		pods:        pods,
 		nodes:       nodes,
 		byPod:       map[types.UID]assumedPod{},
+		holders:     map[string]string{},
 		draining:    map[string]bool{},
 		terminating: map[string]time.Time{},
 	}

@@ -139,6 +139,10 @@ func (c *gpuCache) GPUPortion(pod types.UID, node string) string {
 func (c *podCache) HasGPUHolder(group string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.hasGPUHolder(group)
+}
+
+func (c *podCache) hasGPUHolder(group string) bool {
 	for _, p := range c.sharing {
 		if p.heldGPU == group {
 			return true
@@ -147,16 +151,52 @@ func (c *podCache) HasGPUHolder(group string) bool {
 	return false
 }
 
-// UnusedGPUHolders returns the pods that hold GPUs which no pod shares any more.
-func (a *assumptions) UnusedGPUHolders() (holders []*corev1.Pod) {
+// AssumeGPUHolder records that capmgr is creating the holder of a shared GPU on a node. It returns false, and records nothing, if no pod
+// needs that GPU any more.
+func (a *assumptions) AssumeGPUHolder(group, node string) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if !a.usedGPUGroups()[group] {
+		return false
+	}
+	a.holders[group] = node
+	return true
+}
+
+// ForgetGPUHolder ends AssumeGPUHolder, because the holder has arrived or was not created.
+func (a *assumptions) ForgetGPUHolder(group string) {
+	a.change(func() { delete(a.holders, group) })
+}
+
+// ExpectsUnusedGPUHolder reports whether a holder is on its way to a node although its pods are gone. No snapshot counts its GPU, so the
+// kubelet would reject either the holder or the next pod.
+func (a *assumptions) ExpectsUnusedGPUHolder(node string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for group, holderNode := range a.holders {
+		if holderNode == node && !a.pods.hasGPUHolder(group) && !a.usedGPUGroups()[group] {
+			return true
+		}
+	}
+	return false
+}
+
+// usedGPUGroups returns the groups of the shared GPUs that any pod has, or is getting.
+func (a *assumptions) usedGPUGroups() map[string]bool {
 	used := map[string]bool{}
 	for _, p := range a.pods.sharing {
 		for _, group := range slices.Concat(a.gpuGroupsOf(p), a.pods.reservedGroupsOf(p)) {
 			used[group] = true
 		}
 	}
+	return used
+}
+
+// UnusedGPUHolders returns the pods that hold GPUs which no pod shares any more.
+func (a *assumptions) UnusedGPUHolders() (holders []*corev1.Pod) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	used := a.usedGPUGroups()
 	for _, p := range a.pods.sharing {
 		if p.heldGPU != "" && !used[p.heldGPU] && p.object.DeletionTimestamp == nil &&
 			a.byPod[p.object.UID].removal == notRemoved {
