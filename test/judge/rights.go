@@ -41,9 +41,13 @@ func (v *view) workingIn(queue string) float64 {
 // borrowedBy returns how many GPUs a queue uses beyond its quota. That is negative if some of the quota is left.
 func (v *view) borrowedBy(q *queuev2.Queue) float64 { return v.workingIn(q.Name) - gpuQuotaOf(q) }
 
-// gpuQuotaOf leaves out the part of a quota that the queue's limit does not let it use.
+// gpuQuotaOf leaves out the part of a quota that the queue's limits do not let it use.
 func gpuQuotaOf(q *queuev2.Queue) float64 {
-	return min(orInfinity(ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU.Quota), gpuLimitOf(q))
+	r := ptr.Deref(q.Spec.Resources, queuev2.QueueResources{})
+	if r.CPU.Limit == 0 || r.Memory.Limit == 0 {
+		return 0
+	}
+	return min(orInfinity(r.GPU.Quota), gpuLimitOf(q))
 }
 
 func gpuLimitOf(q *queuev2.Queue) float64 {
