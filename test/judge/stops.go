@@ -38,6 +38,8 @@ type stop struct {
 	isForced bool
 	// others has the work that could have been stopped instead.
 	others []candidate
+	// earlier has the stops whose victims had not started again by then.
+	earlier []*stop
 }
 
 func holdsGPUs(p *pod) bool { return p.isBound() && p.MilliGPU > 0 }
@@ -67,6 +69,7 @@ func (j *Guarantees) noteStops() {
 			}
 		}
 		s.awaited, s.others, s.lostTime = only(s.preemptors, (*workload).waits), j.candidatesBeside(w), w.lostTimeAt(j.now.Now)
+		s.earlier = only(j.stops, func(other *stop) bool { return !other.isBack() })
 		j.stops = append(j.stops, s)
 	}
 }
@@ -145,6 +148,16 @@ func (s *stop) lackedRoomForNodesOf(pods []*pod) bool {
 
 func (s *stop) isOnNewNode(p *pod) bool {
 	return p.machine != nil && s.after.machine(p.machine.ID) == nil
+}
+
+// moving returns the pods of other workloads that were being moved at the time of the stop. They keep their room within the limits.
+func (s *stop) moving() (pods []*pod) {
+	for _, other := range s.earlier {
+		if other.isBack() && !other.isPreemption() {
+			pods = append(pods, other.pods...)
+		}
+	}
+	return pods
 }
 
 // isBack reports whether the victim has started again.

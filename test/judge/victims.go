@@ -129,8 +129,8 @@ func (s *stop) wouldDo(set []candidate, takers []*workload) bool {
 		}
 		needsVictims := within(freed) < min(within(s.pods), within(started))
 		hasScalingLimit := slices.ContainsFunc(s.after.limitsOf(s.victim.queue), func(l limit) bool { return l.queue == q.Name })
-		return needsVictims && hasScalingLimit ||
-			within(started) > 0 && s.after.gpusIn(q.Name)+within(started)+within(s.pods)-within(freed) > gpuLimitOf(q)
+		staying := s.after.gpusIn(q.Name) + within(s.moving()) + within(s.pods) - within(freed)
+		return needsVictims && hasScalingLimit || within(started) > 0 && staying+within(started) > gpuLimitOf(q)
 	}
 	return fitInto(room, sizesOf(started)) && !slices.ContainsFunc(s.after.path(s.victim.queue), isExceeded)
 }
