@@ -111,6 +111,7 @@ type search struct {
 
 	lowestPriorities map[*queueVictims]int64 // See priorityOf.
 	largest          *snapshot.Pod           // This is the largest pod of the preemptor. It is nil until it is needed.
+	takeOvers        map[takeOver]bool       // This caches limitsAllow.
 	priced           []pricedVictim          // cheapestFirst reuses this memory.
 
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
