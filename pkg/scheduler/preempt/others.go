@@ -28,7 +28,7 @@ func (c Cluster) EvictGang(g *gang.Info) *Victim {
 func (c Cluster) EvictElastic(g *gang.Info) (victims []*Victim) {
 	for _, v := range partsOf(g) {
 		if !v.Whole && !c.Victims.blocked(v.Pods) {
-			c.evict(v)
+			c.Stop(v)
 			victims = append(victims, v)
 		}
 	}
@@ -69,7 +69,7 @@ func (c Cluster) evictPods(g *gang.Info, pods []*snapshot.Pod, whole bool) *Vict
 		return nil
 	}
 	v := newVictim(g, pods, whole)
-	c.evict(v)
+	c.Stop(v)
 	return v
 }
 
@@ -115,8 +115,8 @@ func (c Cluster) Move(victims []*Victim) bool {
 	return true
 }
 
-// evict plans the eviction of a victim, without checking whether it is allowed.
-func (c Cluster) evict(v *Victim) {
+// Stop plans the eviction of a victim, without checking whether it is allowed.
+func (c Cluster) Stop(v *Victim) {
 	c.Victims.mark(v, 1)
 	for _, p := range v.Pods {
 		c.Nodes.Evict(p, 1)

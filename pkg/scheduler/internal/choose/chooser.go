@@ -140,6 +140,9 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 			ch.Journal.Rollback(checkpoint)
 		}
 		found := ch.attemptUnlessQuotaIsKeptLater(item, w, within, refusal)
+		if found.Holds && ch.wouldYieldToOwner(&found) {
+			found = facts.Result{}
+		}
 		isApplied = found.Holds && ch.Pricer.keepIfCheaper(&c, w, &found)
 		if !isApplied {
 			ch.Journal.Rollback(checkpoint)

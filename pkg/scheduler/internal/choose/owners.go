@@ -69,6 +69,32 @@ func (ch *Chooser) HarmsOwner(buyer *queue.Item) bool {
 	return false
 }
 
+// wouldYieldToOwner reports whether the victims of a borrower leave room in their quota for a waiting gang that needs the same GPUs. The
+// borrower would have to give way at once, so the victims would only have been stopped for their peer. It changes nothing.
+func (ch *Chooser) wouldYieldToOwner(found *facts.Result) bool {
+	item, victims := found.Item, found.AllVictims()
+	isReclaimed := func(v *preempt.Victim) bool { return v.Gang.Queue != item.Gang.Queue && !v.IsUnused() }
+	if found.Relocated || !slices.ContainsFunc(victims, isReclaimed) || ch.Queues.Of(item.Gang.Queue).Guarantees(item.Request, nil) {
+		return false
+	}
+	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
+	for _, v := range found.LaterVictims {
+		ch.Preemption.Stop(v)
+	}
+	withBorrower := ch.Journal.Checkpoint()
+	ch.Finder.ReleaseRoom(item.Gang)
+	for _, c := range found.Placed {
+		ch.Nodes.Unplace(c.Pod, ch.Nodes.NodeOf(c.Pod))
+	}
+	owners := ch.findOwners(func(other *queue.Item) bool {
+		isOfItsQueue := func(v *preempt.Victim) bool { return v.Gang.Queue == other.Gang.Queue && isReclaimed(v) }
+		return slices.ContainsFunc(victims, isOfItsQueue) && ch.Preemption.MayStop(other, preempt.Stake{Gang: item.Gang, Request: item.Request})
+	})
+	ch.Journal.Rollback(withBorrower)
+	ch.Queues.Use(item.Gang, item.Request, snapshot.Resources{})
+	return slices.Contains(owners.harmedBy(found), true)
+}
+
 // findOwners returns the owners that matter to the caller, among the first gangs of each queue. It changes nothing.
 func (ch *Chooser) findOwners(matters func(*queue.Item) bool) *waitingOwners {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
