@@ -40,8 +40,9 @@ type EmptyNode struct {
 	isLeaving bool
 }
 
-// EmptyNodes returns the nodes that could be terminated to make room. It leaves out reserved instances, which are paid for anyway, and the
-// nodes that the decision uses for gangs. inUse reports the latter, given a node name or an instance ID.
+// EmptyNodes returns the nodes that could be terminated to make room, including the instances that have never joined. It leaves out reserved
+// instances, which are paid for anyway, and the nodes that the decision uses for gangs. inUse reports the latter, given a node name or an
+// instance ID.
 func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 	s := m.Snapshot
 	idle := map[string]*snapshot.Node{} // These nodes are few, and listing them saves a lookup for each instance.
@@ -58,7 +59,12 @@ func (m *Market) EmptyNodes(inUse func(name string) bool) (nodes []EmptyNode) {
 			switch n := idle[i.Node]; {
 			case i.State == snapshot.InstanceReleasing, i.State == snapshot.InstanceDraining && (n != nil || i.Node == ""):
 				nodes = append(nodes, EmptyNode{i, g, true})
-			case i.IsGoing() || i.Reserved || n == nil:
+			case i.IsGoing() || i.Reserved:
+			case i.Node == "":
+				if _, due := removalOf(s, g, i); !due.IsZero() && !s.Now.Before(due) && !isRequested(s, i.ID) && !inUse(i.ID) {
+					nodes = append(nodes, EmptyNode{i, g, true})
+				}
+			case n == nil:
 			case isRemovable(n) && !isRequested(s, i.ID) && !inUse(i.ID) && !inUse(i.Node):
 				nodes = append(nodes, EmptyNode{i, g, n.Draining || n.Cordoned})
 			}

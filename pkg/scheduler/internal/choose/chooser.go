@@ -151,6 +151,13 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 			addRefusal(refusal, &found)
 		}
 	}
+	if ch.Pricer.roomMaySave(&c, refusal) && !ch.Finder.hasExchange(item.Gang) {
+		ch.Journal.Rollback(checkpoint)
+		if ch.Finder.AwaitsRoom(item) {
+			return facts.Result{}
+		}
+		isApplied = false
+	}
 	if c.best.Holds && !isApplied {
 		if c.best = ch.attempt(item, c.way, refusal); !c.best.Holds { // The work budget has run out in the meantime.
 			ch.Journal.Rollback(checkpoint)

@@ -143,11 +143,18 @@ func (pc *Pricer) anyWorkIsStranded() bool {
 	return *pc.hasStrandedWork
 }
 
-// exchangeMaySave reports whether the best way so far takes a quota, or costs more than the boot that an exchange of nodes has to wait for.
+// exchangeMaySave reports whether an exchange of nodes is worth comparing with the best way so far.
 func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
-	if c.best.Victims == nil || gainsLittle(refusal.Unavailable.Limit, c.item) {
-		return false
-	}
+	return c.best.Victims != nil && !gainsLittle(refusal.Unavailable.Limit, c.item) && pc.losesMoreThanBoot(c, refusal)
+}
+
+// roomMaySave reports whether an item had better wait for room in a limit than stop work, if terminating unused nodes makes that room.
+func (pc *Pricer) roomMaySave(c *comparison, refusal *facts.Result) bool {
+	return c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle && lacksRoom(refusal) && pc.losesMoreThanBoot(c, refusal)
+}
+
+// losesMoreThanBoot reports whether the best way so far takes a quota, or costs more than waiting for new nodes.
+func (pc *Pricer) losesMoreThanBoot(c *comparison, refusal *facts.Result) bool {
 	best := pc.priceBest(c, refusal)
 	return best.takesQuota || best.waiting+best.victims > c.rates.ofLoss(c.item.Request, c.rates.boot)
 }

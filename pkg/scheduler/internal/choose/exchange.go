@@ -147,6 +147,11 @@ func (fi *Finder) HoldRoom(item *queue.Item) bool {
 	return true
 }
 
+// hasExchange reports whether room is set aside for a gang. Its further pods cannot count on that room too.
+func (fi *Finder) hasExchange(g *gang.Info) bool {
+	return slices.ContainsFunc(fi.exchanges, func(e exchange) bool { return e.item.Gang == g })
+}
+
 // forgetExchange stops setting room aside for a gang.
 func (fi *Finder) forgetExchange(g *gang.Info) {
 	if k := slices.IndexFunc(fi.exchanges, func(e exchange) bool { return e.item.Gang == g }); k >= 0 {
