@@ -39,6 +39,19 @@ func (fi *Finder) buy(item *queue.Item, w rules.Way) facts.Result {
 	return fi.addToPurchase(item)
 }
 
+// canBuySoon reports whether a refused purchase only has to wait until leaving pods are gone, or unused nodes are terminated. It changes
+// nothing.
+func (fi *Finder) canBuySoon(item *queue.Item, refusal *facts.Result) bool {
+	if awaitsLeavingPods(refusal) {
+		defer fi.Journal.Rollback(fi.Journal.Checkpoint())
+		why, err := fi.TrialPurchase(item.Gang).Add(item.Pods)
+		if why == nil || !why.WaitsForRoom() {
+			return why == nil && err == nil
+		}
+	}
+	return !fi.hasExchange(item.Gang) && fi.AwaitsRoom(item)
+}
+
 // buyUnshared buys nodes for an item alone.
 func (fi *Finder) buyUnshared(item *queue.Item) facts.Result {
 	o := fi.Outcome(item.Gang)

@@ -151,9 +151,9 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 			addRefusal(refusal, &found)
 		}
 	}
-	if ch.Pricer.roomMaySave(&c, refusal) && !ch.Finder.hasExchange(item.Gang) {
+	if ch.Pricer.laterPurchaseMaySave(&c, refusal) {
 		ch.Journal.Rollback(checkpoint)
-		if ch.Finder.AwaitsRoom(item) {
+		if ch.Finder.canBuySoon(item, refusal) {
 			return facts.Result{}
 		}
 		isApplied = false

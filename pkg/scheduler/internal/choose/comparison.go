@@ -148,9 +148,15 @@ func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
 	return c.best.Victims != nil && !gainsLittle(refusal.Unavailable.Limit, c.item) && pc.losesMoreThanBoot(c, refusal)
 }
 
-// roomMaySave reports whether an item had better wait for room in a limit than stop work, if terminating unused nodes makes that room.
-func (pc *Pricer) roomMaySave(c *comparison, refusal *facts.Result) bool {
-	return c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle && lacksRoom(refusal) && pc.losesMoreThanBoot(c, refusal)
+// laterPurchaseMaySave reports whether an item had better wait than stop work, provided that its purchase is refused only for a moment.
+func (pc *Pricer) laterPurchaseMaySave(c *comparison, refusal *facts.Result) bool {
+	stopsWork := c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle
+	return stopsWork && pc.Market != nil && (lacksRoom(refusal) || awaitsLeavingPods(refusal)) && pc.losesMoreThanBoot(c, refusal)
+}
+
+// awaitsLeavingPods reports whether a purchase has failed because pods that are on their way out use up the limit of a Queue.
+func awaitsLeavingPods(r *facts.Result) bool {
+	return r.Limit != nil && (r.Reason == plan.WaitingForPreemption || r.Terminating)
 }
 
 // losesMoreThanBoot reports whether the best way so far takes a quota, or costs more than waiting for new nodes.
