@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -40,6 +41,8 @@ type renewer struct {
 
 	// warm has the empty outdated nodes that need a successor, with the queue for which each is kept.
 	warm map[*snapshot.Node]string
+	// held has the nodes that are held for lost pods. No work is moved there.
+	held map[*placement.Node]placement.Reservation
 	// active has the renewals that are under way.
 	active           []*renewal
 	examined, trials int
@@ -91,6 +94,7 @@ func (rn *renewer) renew() {
 		return
 	}
 	var overdue []*renewal
+	rn.held = rn.keeper.holds.HeldNodes(nil)
 	checkpoint := rn.Journal.Checkpoint()
 	for _, r := range rn.candidates() {
 		if slices.ContainsFunc(rn.active, func(o *renewal) bool { return o.node == r.node }) { // A node can have several reasons to go.

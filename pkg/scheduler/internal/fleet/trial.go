@@ -175,7 +175,8 @@ func (rn *renewer) placeOnExisting(item *queue.Item, r *renewal, accept func(*pl
 func (rn *renewer) maySucceed(n *placement.Node, r *renewal, v *preempt.Victim, prices *scaling.Purchase) bool {
 	isLeft := func(o *renewal) bool { return slices.Contains(o.emptied, n.Node) }
 	isToGo := n.IsOutdated() && !rn.Snapshot.Scheduling.KeepsOutdatedNodes
-	if n.Node == r.node || isToGo || slices.ContainsFunc(rn.active, isLeft) {
+	_, isHeld := rn.held[n]
+	if n.Node == r.node || isToGo || isHeld && !v.RunsOn(n.Name) || slices.ContainsFunc(rn.active, isLeft) {
 		return false
 	}
 	hasOwnHead := slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Node == n.Name && p.Request.MilliGPU == 0 })
