@@ -207,11 +207,16 @@ func (hs *Holds) NodesAheadOfPods() map[string]bool {
 }
 
 // closeNodes reserves the nodes that are held against an item, so that it looks for capacity elsewhere. The caller has to unreserve them.
-// It also returns one of the gangs for which they are held.
+// It also returns one of the gangs for which they are held. The destinations of a move stay open, or the item would have been stopped in vain.
 func (hs *Holds) closeNodes(item *queue.Item) (closed []*placement.Node, heldFor *gang.Info) {
 	held := hs.HeldNodes(item)
 	if len(held) == 0 {
 		return nil, nil
+	}
+	if hs.Replacements[item.Gang] {
+		for _, p := range item.Pods {
+			delete(held, hs.finder.promises.promised[p])
+		}
 	}
 	for _, n := range slices.SortedFunc(maps.Keys(held), func(a, b *placement.Node) int { return cmp.Compare(a.Name, b.Name) }) {
 		if n.Reservation == nil {
