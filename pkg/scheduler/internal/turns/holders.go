@@ -170,7 +170,7 @@ func (tu *Turns) canGiveWay(o *facts.Outcome) bool {
 	if o.Charged().IsZero() || buys || startsOnBought {
 		return false
 	}
-	return !slices.ContainsFunc(tu.Evictions(), func(e facts.Eviction) bool { return e.Beneficiary == o.Info })
+	return !tu.evictsFor(o.Info)
 }
 
 // giveWay takes back all capacity that the decision has given to a gang, as if the gang had not had a turn yet.

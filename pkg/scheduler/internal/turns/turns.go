@@ -33,7 +33,7 @@ type Turns struct {
 	ownersWaitBehind bool
 	// Skipped has the gangs that were skipped because an equal gang could not be scheduled.
 	Skipped []Equivalents
-	// opportunistic has the units beyond the desired replicas, which are scheduled last.
+	// opportunistic has the units that are scheduled last, such as those beyond the desired replicas.
 	opportunistic []*queue.Item
 }
 
@@ -90,6 +90,11 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 		tu.putOff(item)
 		return
 	}
+	if tu.borrowsLeftovers(&result) {
+		tu.Journal.Rollback(checkpoint)
+		tu.opportunistic = append(tu.opportunistic, item)
+		return
+	}
 	if !result.Holds && item.Unit == nil && result.WaitsForCapacity() && tu.chooser.ExceedsCluster(item) {
 		result.MaxGPUs, result.Protected = tu.chooser.MaxGPUs(), nil
 	}
@@ -121,6 +126,21 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 			tu.Skipped = append(tu.Skipped, Equivalents{item.Gang, equivalent})
 		}
 	}
+}
+
+// borrowsLeftovers reports whether an elastic unit beyond the quota counts on what the victims of its own gang leave over. It has to come
+// last, or no victim could turn out to be unnecessary.
+func (tu *Turns) borrowsLeftovers(r *facts.Result) bool {
+	if !r.Holds || r.Reason != plan.WaitingForPreemption || r.HasVictims() || r.Item.Unit == nil {
+		return false
+	}
+	q := tu.Queues.Of(r.Item.Gang.Queue)
+	return q.BorrowsGPUs(q.Parent) && tu.evictsFor(r.Item.Gang)
+}
+
+// evictsFor reports whether the decision evicts pods for a gang.
+func (tu *Turns) evictsFor(g *gang.Info) bool {
+	return slices.ContainsFunc(tu.Evictions(), func(e facts.Eviction) bool { return e.Beneficiary == g })
 }
 
 // record stores the result for an item, and adds the gang's next elastic unit to its queue.
