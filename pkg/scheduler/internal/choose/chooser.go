@@ -85,12 +85,9 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 			return result
 		}
 	}
-	if savesMoney := ch.Filter.chooseShunned(item); savesMoney {
-		all := within
-		within = func(w rules.Way) bool { return !w.StopsWork() && all(w) }
-	}
+	most := ch.Filter.chooseShunned(item)
 	closed, heldFor := ch.Holds.closeNodes(item)
-	result := ch.unlessWaitIsBetter(ch.cheapestWithEmptyNodes(item, within, refusal))
+	result := ch.unlessWaitIsBetter(ch.cheapestJustified(item, most, within, refusal))
 	ch.Nodes.Unreserve(closed...)
 	if result.Holds {
 		result = ch.Charge(item, result)
@@ -102,6 +99,19 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 		}
 	}
 	return result
+}
+
+// cheapestJustified is like cheapestWithEmptyNodes, but stops no more work than the item's choice of nodes justifies.
+func (ch *Chooser) cheapestJustified(item *queue.Item, most justified, within rules.Scope, refusal facts.Result) facts.Result {
+	if most != noStop {
+		checkpoint := ch.Journal.Checkpoint()
+		found := ch.cheapestWithEmptyNodes(item, within, refusal)
+		if most == anyStop || !found.Holds || found.Relocated || !ch.Preemption.TakesQuota(item.Gang, found.AllVictims()) {
+			return found
+		}
+		ch.Journal.Rollback(checkpoint)
+	}
+	return ch.cheapestWithEmptyNodes(item, func(w rules.Way) bool { return !w.StopsWork() && within(w) }, refusal)
 }
 
 // cheapest places an item in its cheapest way within a scope. If no way works, it changes nothing, and adds what the attempts have found

@@ -102,18 +102,23 @@ func (r spotRole) fears() shunned {
 	return noKind
 }
 
-// chooseKinds decides which nodes an item's pods shun for the rest of the decision. It reports whether they pass over nodes only to save
-// money, which is no reason to stop other work.
-func (nf *NodeFilter) chooseKinds(item *queue.Item) (savesMoney bool) {
+// chooseKinds decides which nodes an item's pods shun for the rest of the decision. It returns what their reason justifies.
+func (nf *NodeFilter) chooseKinds(item *queue.Item) justified {
 	isOpportunistic := item.Unit != nil && item.Unit.Opportunistic
 	if nf.Shunned == nil || isOpportunistic || !nf.choosesSpot(item.Gang) {
-		return false
+		return anyStop
 	}
 	roles := nf.rolesOf(item)
 	nf.shunSpot(item, roles)
 	nf.keepOwnMinimumOffSpot(item, roles)
-	nf.awaitOnDemand(item, roles)
-	return nf.shunEmptyOnDemand(item, roles)
+	couldUseSpot := nf.awaitOnDemand(item, roles)
+	switch savesMoney := nf.shunEmptyOnDemand(item, roles); {
+	case savesMoney:
+		return noStop
+	case couldUseSpot:
+		return stopOfBorrowedWork
+	}
+	return anyStop
 }
 
 // ShunSpotForMove keeps the successors of running pods off the Spot nodes that they fear. They never give in, because their predecessors

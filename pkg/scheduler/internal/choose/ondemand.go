@@ -14,8 +14,9 @@ import (
 // On-demand nodes are often out of reach for only a few minutes, because they are sold out or other work uses the budget. A job that took
 // Spot nodes instead would keep them until it ends.
 
-// awaitOnDemand takes back the Spot nodes that shunSpot has conceded, if an interruption would cost the item too much.
-func (nf *NodeFilter) awaitOnDemand(item *queue.Item, roles map[string]spotRole) {
+// awaitOnDemand takes back the Spot nodes that shunSpot has conceded, if an interruption would cost the item too much. It reports whether
+// the item waits by choice, although it could start on them.
+func (nf *NodeFilter) awaitOnDemand(item *queue.Item, roles map[string]spotRole) (couldUseSpot bool) {
 	g := item.Gang
 	mustWait := g.RefusesSpot() || (!g.Serves() && g.RestartObstacle != 0)
 	conceded := slices.DeleteFunc(slices.Clone(item.Pods), func(p *snapshot.Pod) bool {
@@ -24,7 +25,7 @@ func (nf *NodeFilter) awaitOnDemand(item *queue.Item, roles map[string]spotRole)
 		return !hasGivenIn || (!mustWait && r.resilience != gang.Unsaved)
 	})
 	if len(conceded) == 0 || (!mustWait && !nf.mayPutOffStart(item)) || (!g.RefusesSpot() && !nf.couldEverFitOnDemand(item)) {
-		return
+		return false
 	}
 	switch fitsOnSpot := nf.fitsShunning(item); {
 	case fitsOnSpot && mustWait:
@@ -32,11 +33,12 @@ func (nf *NodeFilter) awaitOnDemand(item *queue.Item, roles map[string]spotRole)
 	case fitsOnSpot:
 		nf.Explainer.NoteOnDemandWait(g, explain.WouldStartOver)
 	case !mustWait: // It lacks capacity of any kind, and must not miss the first that it can get.
-		return
+		return false
 	}
 	for _, p := range conceded {
 		nf.Shunned[p] = roles[p.Group].fears()
 	}
+	return !mustWait
 }
 
 // mayPutOffStart reports whether an item is a new job that has not yet waited for as long as a shortage is worth. A job that has lost

@@ -37,14 +37,25 @@ func (nf *NodeFilter) watchOutdatedNodes() {
 	}
 }
 
-// chooseShunned decides which nodes an item's pods stay off. It reports whether they pass over nodes for a reason that does not justify
-// stopping other work.
-func (nf *NodeFilter) chooseShunned(item *queue.Item) (passesOver bool) {
+// justified is the most that an item may do to other work while it passes over nodes on which it could start.
+type justified int
+
+const (
+	anyStop justified = iota
+	stopOfBorrowedWork
+	noStop
+)
+
+// chooseShunned decides which nodes an item's pods stay off, and returns what their reason justifies.
+func (nf *NodeFilter) chooseShunned(item *queue.Item) justified {
 	nf.DropWishes(item)
-	savesMoney := nf.chooseKinds(item)
+	most := nf.chooseKinds(item)
 	nf.spreadOverZones(item)
 	nf.avoidPredecessors(item)
-	return nf.avoidOutdated(item) || savesMoney
+	if nf.avoidOutdated(item) {
+		return noStop
+	}
+	return most
 }
 
 // mayWait reports whether an item can afford to wait for better nodes. It does not give up capacity that was vacated or reserved for it.
