@@ -92,6 +92,9 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	if result.Holds {
 		result = ch.Charge(item, result)
 	}
+	if result.Holds {
+		result = ch.unlessExchangeIsSpoiled(result)
+	}
 	if !result.Holds {
 		ch.Journal.Rollback(checkpoint)
 		if heldFor != nil && result.Limit == nil && !lacksRoom(&result) && ch.Finder.Fits(item, placement.Terminating) {

@@ -139,12 +139,13 @@ func (fi *Finder) HoldRoom(item *queue.Item) bool {
 			fi.room[item.Gang] = append(fi.room[item.Gang], node)
 		}
 	}
-	if len(room.Freed) == 0 || room.IsDoubtful {
+	if len(room.Freed) == 0 {
 		return false
 	}
+	// The room is set aside even if the cloud may refuse these nodes, because others may fit into it.
 	fi.forgetExchange(item.Gang)
 	fi.setExchanges(append(slices.Clip(fi.exchanges), exchange{item, room}))
-	return true
+	return !room.IsDoubtful
 }
 
 // hasExchange reports whether room is set aside for a gang. Its further pods cannot count on that room too.
@@ -175,7 +176,22 @@ func (fi *Finder) ReleaseRoom(g *gang.Info) {
 	}
 }
 
-// SpoiledExchange returns the gang whose room is taken by the nodes that another has just added to its purchase, or nil if there is none.
+// unlessExchangeIsSpoiled refuses new work that has been charged, if it takes GPUs on which an exchange counts. Work that could stop the
+// gang of that exchange may take them.
+func (ch *Chooser) unlessExchangeIsSpoiled(found facts.Result) facts.Result {
+	item := found.Item
+	if len(ch.Finder.exchanges) == 0 || item.Request.MilliGPU == 0 || len(found.Placed) == 0 ||
+		ch.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
+		return found
+	}
+	other := ch.Finder.SpoiledExchange(item.Gang)
+	if other == nil || ch.Holds.mayStop(item, snapshot.Resources{}, preempt.Stake{Gang: other, Request: other.MissingRequest}) {
+		return found
+	}
+	return heldBack(item, other, facts.ReservedForExchange)
+}
+
+// SpoiledExchange returns the gang whose room is taken by what another has just placed or added to its purchase, or nil if there is none.
 // That gang would have evicted in vain, and would evict again.
 func (fi *Finder) SpoiledExchange(buyer *gang.Info) *gang.Info {
 	defer fi.Journal.Rollback(fi.Journal.Checkpoint())
