@@ -42,6 +42,9 @@ func (fi *Finder) buy(item *queue.Item, w rules.Way) facts.Result {
 // canBuySoon reports whether a refused purchase only has to wait until leaving pods are gone, or unused nodes are terminated. It changes
 // nothing.
 func (fi *Finder) canBuySoon(item *queue.Item, refusal *facts.Result) bool {
+	if fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+		return false
+	}
 	if awaitsLeavingPods(refusal) {
 		defer fi.Journal.Rollback(fi.Journal.Checkpoint())
 		why, err := fi.TrialPurchase(item.Gang).Add(item.Pods)

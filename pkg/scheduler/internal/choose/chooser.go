@@ -169,6 +169,9 @@ func (ch *Chooser) cheapestOf(item *queue.Item, ways rules.Tier, within rules.Sc
 		if ch.Finder.canBuySoon(item, refusal) {
 			return facts.Result{}
 		}
+		if found := ch.Finder.exchangeUnused(item, c.best.Victims); found.Holds {
+			return found
+		}
 		isApplied = false
 	}
 	if c.best.Holds && !isApplied {

@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
+	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
@@ -151,7 +152,9 @@ func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
 // laterPurchaseMaySave reports whether an item had better wait than stop work, provided that its purchase is refused only for a moment.
 func (pc *Pricer) laterPurchaseMaySave(c *comparison, refusal *facts.Result) bool {
 	stopsWork := c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle
-	return stopsWork && pc.Market != nil && (lacksRoom(refusal) || awaitsLeavingPods(refusal)) && pc.losesMoreThanBoot(c, refusal)
+	hasUnusedInLimit := refusal.Limit != nil && slices.ContainsFunc(c.best.Victims, (*preempt.Victim).IsUnused)
+	mayPass := lacksRoom(refusal) || awaitsLeavingPods(refusal) || hasUnusedInLimit
+	return stopsWork && pc.Market != nil && mayPass && pc.losesMoreThanBoot(c, refusal)
 }
 
 // awaitsLeavingPods reports whether a purchase has failed because pods that are on their way out use up the limit of a Queue.

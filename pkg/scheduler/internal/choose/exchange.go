@@ -52,6 +52,25 @@ func (fi *Finder) evictForRoom(item *queue.Item, limit *limits.Exceeded) facts.R
 	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Victims: victims}
 }
 
+// exchangeUnused evicts only the unused ones among some victims, if that brings an item within the limit of its queue and makes room for its
+// nodes. Otherwise, it changes nothing.
+func (fi *Finder) exchangeUnused(item *queue.Item, victims []*preempt.Victim) facts.Result {
+	unused := slices.DeleteFunc(slices.Clone(victims), func(v *preempt.Victim) bool { return !v.IsUnused() })
+	if len(unused) == 0 || fi.hasExchange(item.Gang) {
+		return facts.Result{}
+	}
+	checkpoint := fi.Journal.Checkpoint()
+	for _, v := range unused {
+		fi.Preemption.Stop(v)
+	}
+	if fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil || !fi.HoldRoom(item) {
+		fi.Journal.Rollback(checkpoint)
+		return facts.Result{}
+	}
+	fi.recordEvictions(item.Gang, item, unused, false)
+	return facts.Result{Reason: plan.WaitingForPreemption, Holds: true, Item: item, Victims: unused}
+}
+
 // neededForRoom returns the victims without which an item cannot buy its nodes, and takes back the eviction of the others. It returns nil
 // if all of them are not enough.
 func (fi *Finder) neededForRoom(item *queue.Item, victims []*preempt.Victim) []*preempt.Victim {
