@@ -167,6 +167,9 @@ func (fi *Finder) HoldRoom(item *queue.Item) bool {
 	return !room.IsDoubtful
 }
 
+// IsExchanging reports whether room is set aside for any gang.
+func (fi *Finder) IsExchanging() bool { return len(fi.exchanges) > 0 }
+
 // hasExchange reports whether room is set aside for a gang. Its further pods cannot count on that room too.
 func (fi *Finder) hasExchange(g *gang.Info) bool {
 	return slices.ContainsFunc(fi.exchanges, func(e exchange) bool { return e.item.Gang == g })
@@ -199,7 +202,7 @@ func (fi *Finder) ReleaseRoom(g *gang.Info) {
 // gang of that exchange may take them.
 func (ch *Chooser) unlessExchangeIsSpoiled(found facts.Result) facts.Result {
 	item := found.Item
-	if len(ch.Finder.exchanges) == 0 || item.Request.MilliGPU == 0 || len(found.Placed) == 0 ||
+	if !ch.Finder.IsExchanging() || item.Request.MilliGPU == 0 || len(found.Placed) == 0 ||
 		ch.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
 		return found
 	}

@@ -111,7 +111,9 @@ func (rn *renewer) obstacleToRequests(r *renewal, t *trial) plan.NodeObstacle {
 		}
 	}
 	awaitsProbe := func(p *scaling.Purchase) bool { return rn.Market.Postponed([]*scaling.Purchase{p})[p] }
-	if slices.ContainsFunc(t.purchases, awaitsProbe) || rn.finder.SpoiledExchange(nil) != nil {
+	// The trial takes the pods for gone, so it cannot tell whether an exchange would still work while they wait for their successors.
+	canAwaitExchange := !r.isEnding && rn.finder.IsExchanging()
+	if slices.ContainsFunc(t.purchases, awaitsProbe) || canAwaitExchange || rn.finder.SpoiledExchange(nil) != nil {
 		return plan.AwaitsTurn
 	}
 	return rn.obstacleToPurchase(r)
