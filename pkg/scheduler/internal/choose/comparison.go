@@ -152,9 +152,18 @@ func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
 // laterPurchaseMaySave reports whether an item had better wait than stop work, provided that its purchase is refused only for a moment.
 func (pc *Pricer) laterPurchaseMaySave(c *comparison, refusal *facts.Result) bool {
 	stopsWork := c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle
-	hasUnusedInLimit := refusal.Limit != nil && slices.ContainsFunc(c.best.Victims, (*preempt.Victim).IsUnused)
-	mayPass := lacksRoom(refusal) || awaitsLeavingPods(refusal) || hasUnusedInLimit
-	return stopsWork && pc.Market != nil && mayPass && pc.losesMoreThanBoot(c, refusal)
+	return stopsWork && pc.Market != nil && pc.refusalMayPass(c, refusal) && pc.losesMoreThanBoot(c, refusal)
+}
+
+// refusalMayPass reports whether anything that nobody uses may be what fills a limit. In a full cluster, this saves searching twice.
+func (pc *Pricer) refusalMayPass(c *comparison, refusal *facts.Result) bool {
+	switch {
+	case awaitsLeavingPods(refusal):
+		return true
+	case slices.ContainsFunc(c.best.Victims, (*preempt.Victim).IsUnused):
+		return refusal.Limit != nil || lacksRoom(refusal)
+	}
+	return lacksRoom(refusal) && (c.freeGPUs > 0 || len(pc.Market.EmptyNodes(func(string) bool { return false })) > 0)
 }
 
 // awaitsLeavingPods reports whether a purchase has failed because pods that are on their way out use up the limit of a Queue.
