@@ -150,8 +150,9 @@ func (pc *Pricer) exchangeMaySave(c *comparison, refusal *facts.Result) bool {
 }
 
 // laterPurchaseMaySave reports whether an item had better wait than stop work, provided that its purchase is refused only for a moment.
+// A trial stops nothing, and has to show what the item would take.
 func (pc *Pricer) laterPurchaseMaySave(c *comparison, refusal *facts.Result) bool {
-	stopsWork := c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle
+	stopsWork := c.best.Victims != nil && c.way.StopsWork() && !c.way.Gentle && !pc.Preemption.IsTrial()
 	return stopsWork && pc.Market != nil && pc.refusalMayPass(c, refusal) && pc.losesMoreThanBoot(c, refusal)
 }
 
