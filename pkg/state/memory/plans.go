@@ -21,6 +21,7 @@ func (m *Memory) Remember(p *plan.Plan, decided func(snapshot.GangID) *snapshot.
 	m.recordWorkerLosses(p)
 	m.recordRefusals(p.Refusals, decided)
 	for _, workload := range p.TakenLosses {
+		m.isUrgent = true // The next leader would let the lost pods return above the limit.
 		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = true })
 		delete(m.Vacancies, workload)
 	}
