@@ -83,6 +83,11 @@ func causeTexts(r *facts.Result) resultTexts {
 			message:    message.Format("it would borrow GPUs that %s needs for the quota of its queue", r.Awaited.Ref().Mention()),
 			nextAction: message.Plain("It can borrow what is left once that workload has started"),
 		}
+	case facts.ExposesWork:
+		return resultTexts{
+			message:    message.Format("it would take its queue above its quota, and %s could then preempt running work there", r.Awaited.Ref().Mention()),
+			nextAction: message.Plain("It starts after that workload, or when it fits within the quota"),
+		}
 	case facts.ReservedForExchange:
 		return resultTexts{
 			message:    message.Format("its nodes would take the room in a scaling limit that is being made for %s", r.Awaited.Ref().Mention()),

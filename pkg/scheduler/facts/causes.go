@@ -27,6 +27,7 @@ const (
 	ReservedLimit
 	ReservedQuota
 	ReservedForExchange
+	ExposesWork
 
 	endOfCauses
 )
@@ -47,7 +48,7 @@ func (c Cause) passes() bool {
 
 // IsHold reports whether the cause is room that is held for another gang.
 func (c Cause) IsHold() bool {
-	return c == ReservedLimit || c == ReservedQuota || c == ReservedForExchange
+	return c == ReservedLimit || c == ReservedQuota || c == ReservedForExchange || c == ExposesWork
 }
 
 // RequestCause is why a condition of a CapacityRequest is set.

@@ -157,6 +157,16 @@ func (q *Queue) Misconfigured() *Queue {
 // the decision has given to the queue. Neither is a reason to stop work that runs.
 func (q *Queue) Working() snapshot.Resources { return q.Occupied.Sub(q.Leaving).Sub(q.Finished) }
 
+// AssumeStarted counts all capacity that the decision has given to the queues as running work. The caller has to roll back.
+func (t *Tree) AssumeStarted() {
+	for _, q := range t.All {
+		if before, after := q.Occupied, q.Allocated.Add(q.Leaving); after != before {
+			q.Occupied = after
+			t.journal.Record(func() { q.Occupied = before })
+		}
+	}
+}
+
 // WithDescendants returns the queue and all queues below it.
 func (q *Queue) WithDescendants() []*Queue {
 	all := []*Queue{q}

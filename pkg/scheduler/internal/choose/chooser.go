@@ -29,7 +29,8 @@ type Chooser struct {
 	// SpareNodes returns the empty nodes that are kept on purpose.
 	SpareNodes func() map[string]bool
 	// mostGPUs caches MaxGPUs. It is nil until it is needed.
-	mostGPUs *int64
+	mostGPUs  *int64
+	exposures map[*queue.Queue]exposure
 }
 
 // New returns the chooser of a decision, with all its parts.
@@ -49,7 +50,8 @@ func New(d *decision.Decision, ru *rules.Rules) *Chooser {
 	nf.watchOutdatedNodes()
 	return &Chooser{
 		Decision: d, accounts: ru.Accounts, Rules: ru, Promises: pr, Pricer: &Pricer{Decision: d, rules: ru}, Finder: fi, Filter: nf,
-		Holds: &Holds{Decision: d, accounts: ru.Accounts, finder: fi, trials: map[*queue.Queue]int{}},
+		exposures: map[*queue.Queue]exposure{},
+		Holds:     &Holds{Decision: d, accounts: ru.Accounts, finder: fi, trials: map[*queue.Queue]int{}},
 	}
 }
 
@@ -94,6 +96,9 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	}
 	if result.Holds {
 		result = ch.unlessExchangeIsSpoiled(result)
+	}
+	if result.Holds {
+		result = ch.unlessWorkIsExposed(result)
 	}
 	if !result.Holds {
 		ch.Journal.Rollback(checkpoint)
