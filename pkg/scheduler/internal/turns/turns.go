@@ -128,14 +128,14 @@ func (tu *Turns) takeTurn(item *queue.Item, comesLast func(*facts.Result) bool) 
 	}
 }
 
-// borrowsLeftovers reports whether an elastic unit beyond the quota counts on what the victims of its own gang leave over. It has to come
+// borrowsLeftovers reports whether an elastic unit beyond the quota counts on what the victims of this decision leave over. It has to come
 // last, or no victim could turn out to be unnecessary.
 func (tu *Turns) borrowsLeftovers(r *facts.Result) bool {
 	if !r.Holds || r.Reason != plan.WaitingForPreemption || r.HasVictims() || r.Item.Unit == nil {
 		return false
 	}
 	q := tu.Queues.Of(r.Item.Gang.Queue)
-	return q.BorrowsGPUs(q.Parent) && tu.evictsFor(r.Item.Gang)
+	return q.BorrowsGPUs(q.Parent) && len(tu.Evictions()) > 0
 }
 
 // evictsFor reports whether the decision evicts pods for a gang.
