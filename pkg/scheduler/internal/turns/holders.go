@@ -2,7 +2,9 @@ package turns
 
 import (
 	"slices"
+	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
@@ -118,11 +120,40 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 			continue // An item that has to wait anyway gets these nodes when they are usable, and need not buy more.
 		}
 		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWayTo(h, item) && !slices.Contains(holders, h)
-		if isOpen && tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.Charged(), IsCharged: true}) {
+		if isOpen && tu.mayStopHolder(item, h) {
 			holders = append(holders, h)
 		}
 	}
 	return holders
+}
+
+// mayStopHolder reports whether an item could stop a holder. If work has been stopped for the holder, what its team has got since then does
+// not count. That work is the borrower, and the victims would have stopped in vain if the holder gave way for it.
+func (tu *Turns) mayStopHolder(item *queue.Item, h *facts.Outcome) bool {
+	defer tu.Journal.Rollback(tu.Journal.Checkpoint())
+	if team, _ := queue.Branches(tu.Queues.Of(h.Queue), tu.Queues.Of(item.Gang.Queue)); team != nil && !h.VictimsEvictedAt.IsZero() {
+		for _, q := range team.WithDescendants() {
+			for g := range q.Gangs {
+				if g != h.Info && !g.NonPreemptible && g.Priority <= h.Priority {
+					tu.Queues.Use(g, tu.gainedSince(g, h.VictimsEvictedAt).Times(-1), snapshot.Resources{})
+				}
+			}
+		}
+	}
+	return tu.Preemption.MayStop(item, preempt.Stake{Gang: h.Info, Request: h.Charged(), IsCharged: true})
+}
+
+// gainedSince returns what a gang has started since some time, and what the decision has given it.
+func (tu *Turns) gainedSince(g *gang.Info, since time.Time) (gained snapshot.Resources) {
+	if o := tu.Outcomes[g]; o != nil {
+		gained = o.Charged()
+	}
+	for _, p := range g.Running {
+		if isNew := p.Started.IsZero() || !p.Started.Before(since.Truncate(time.Second)); isNew && !tu.Victims.IsEvicted(p) {
+			gained = gained.Add(p.Request)
+		}
+	}
+	return gained
 }
 
 // movingHolders returns the gangs that have been stopped for a move, if an item may take their places. They were promised to come back, so
