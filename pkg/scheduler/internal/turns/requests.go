@@ -247,15 +247,17 @@ func (rq *requests) abandonPurchase(b *snapshot.CapacityRequest, item *queue.Ite
 // back-off then limits what is spent on a cause that capmgr does not foresee.
 const maxUnluckyPurchases = 3
 
-// wouldFit reports whether a pod would fit on one of a request's nodes if that node were empty. If so, the nodes are not the reason why the
+// wouldFit reports whether a pod would fit on one of a request's nodes if no gang ran there. If so, the nodes are not the reason why the
 // gang cannot start.
 func (rq *requests) wouldFit(b *snapshot.CapacityRequest, p *snapshot.Pod) bool {
 	return slices.ContainsFunc(rq.Snapshot.Nodes, func(n *snapshot.Node) bool {
-		if !scaling.HasInstance(b, n.InstanceID) || !placement.HasCapacity(n, p) {
+		if !scaling.HasInstance(b, n.InstanceID) {
 			return false
 		}
+		vacated := *n
+		vacated.Pods = slices.DeleteFunc(slices.Clone(n.Pods), func(other *snapshot.Pod) bool { return rq.Gangs[other.Gang] != nil })
 		reason, err := rq.Nodes.FitsEmpty(p, n)
-		return reason == "" && err == nil
+		return placement.HasCapacity(&vacated, p) && reason == "" && err == nil
 	})
 }
 
