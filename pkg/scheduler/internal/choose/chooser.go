@@ -29,7 +29,10 @@ type Chooser struct {
 	// SpareNodes returns the empty nodes that are kept on purpose.
 	SpareNodes func() map[string]bool
 	// mostGPUs caches MaxGPUs. It is nil until it is needed.
-	mostGPUs  *int64
+	mostGPUs *int64
+	// growing caches the elastic units of firstWaitingOrGrowing. It is nil until it is needed.
+	growing map[string][]*queue.Item
+	// exposures has what is known about the borrowers of each queue.
 	exposures map[*queue.Queue]exposure
 }
 

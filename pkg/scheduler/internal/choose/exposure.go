@@ -54,8 +54,7 @@ func (ch *Chooser) ownerThatWouldStopWork(borrower *gang.Info) *gang.Info {
 			isOutranked := v.Gang.Queue == borrower.Queue && v.Gang.Priority < borrower.Priority
 			return v.Whole && !v.IsUnused() && !isOutranked && ch.Queues.Of(v.Gang.Queue).IsBelow(branch)
 		}
-		waiting := ch.Queues.Waiting(q.Name)
-		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
+		for _, item := range ch.firstWaiting(q) {
 			if ch.isOwner(item) && slices.ContainsFunc(ch.victimsAfterStarts(item), isExposed) {
 				return item.Gang
 			}

@@ -32,7 +32,7 @@ func (ch *Chooser) HoldQuotas() {
 	if !ch.Queues.HasMinRuntimes {
 		return
 	}
-	owners := ch.findOwners(func(item *queue.Item) bool { return len(ch.Preemption.ProtectionEnds(item.Gang)) > 0 })
+	owners := ch.findOwners(ch.firstWaiting, func(item *queue.Item) bool { return len(ch.Preemption.ProtectionEnds(item.Gang)) > 0 })
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
 			return !ch.awaitsProtections(o.Gang) || ch.Preemption.IsTrial() || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
@@ -53,7 +53,7 @@ func (ch *Chooser) awaitsProtections(g *gang.Info) bool {
 func (ch *Chooser) HarmsOwner(buyer *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Promises.Lift(buyer.Pods)
-	owners := ch.findOwners(func(item *queue.Item) bool {
+	owners := ch.findOwners(ch.firstWaitingOrGrowing, func(item *queue.Item) bool {
 		stake := preempt.Stake{Gang: buyer.Gang, Request: buyer.Request}
 		return item.Gang.Queue != buyer.Gang.Queue && !ch.Buyers[item.Gang.ID] && ch.Preemption.MayStop(item, stake)
 	})
@@ -86,7 +86,7 @@ func (ch *Chooser) wouldYieldToOwner(found *facts.Result) bool {
 	for _, c := range found.Placed {
 		ch.Nodes.Unplace(c.Pod, ch.Nodes.NodeOf(c.Pod))
 	}
-	owners := ch.findOwners(func(other *queue.Item) bool {
+	owners := ch.findOwners(ch.firstWaiting, func(other *queue.Item) bool {
 		isOfItsQueue := func(v *preempt.Victim) bool { return v.Gang.Queue == other.Gang.Queue && isReclaimed(v) }
 		return slices.ContainsFunc(victims, isOfItsQueue) && ch.Preemption.MayStop(other, preempt.Stake{Gang: item.Gang, Request: item.Request})
 	})
@@ -95,13 +95,33 @@ func (ch *Chooser) wouldYieldToOwner(found *facts.Result) bool {
 	return slices.Contains(owners.harmedBy(found), true)
 }
 
-// findOwners returns the owners that matter to the caller, among the first gangs of each queue. It changes nothing.
-func (ch *Chooser) findOwners(matters func(*queue.Item) bool) *waitingOwners {
+// firstWaiting returns the first gangs of a queue that lack their minimum.
+func (ch *Chooser) firstWaiting(q *queue.Queue) []*queue.Item {
+	waiting := ch.Queues.Waiting(q.Name)
+	return waiting[:min(len(waiting), maxHoldTrials)]
+}
+
+// firstWaitingOrGrowing is like firstWaiting, followed by the first elastic units that the running gangs of the queue lack.
+func (ch *Chooser) firstWaitingOrGrowing(q *queue.Queue) []*queue.Item {
+	if ch.growing == nil {
+		ch.growing = map[string][]*queue.Item{}
+		for _, g := range ch.Ordered {
+			for k := 0; g.HasMinimum && k < len(g.Elastic) && len(ch.growing[g.Queue]) < maxHoldTrials; k++ {
+				if u := &g.Elastic[k]; !u.Opportunistic && !u.Incomplete && ch.Wanted(g, u) {
+					ch.growing[g.Queue] = append(ch.growing[g.Queue], &queue.Item{Gang: g, Pods: u.Pods, Request: gang.Sum(u.Pods), Unit: u})
+				}
+			}
+		}
+	}
+	return slices.Concat(ch.firstWaiting(q), ch.growing[q.Name])
+}
+
+// findOwners returns the owners that matter to the caller, among some items of each queue. It changes nothing.
+func (ch *Chooser) findOwners(among func(*queue.Queue) []*queue.Item, matters func(*queue.Item) bool) *waitingOwners {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	owners := &waitingOwners{Chooser: ch}
 	for _, q := range ch.Queues.All {
-		waiting := ch.Queues.Waiting(q.Name)
-		for _, item := range waiting[:min(len(waiting), maxHoldTrials)] {
+		for _, item := range among(q) {
 			if !ch.isOwner(item) || !matters(item) {
 				continue
 			}
@@ -114,9 +134,15 @@ func (ch *Chooser) findOwners(matters func(*queue.Item) bool) *waitingOwners {
 }
 
 func (ch *Chooser) isOwner(item *queue.Item) bool {
-	q, o := ch.Queues.Of(item.Gang.Queue), ch.Outcomes[item.Gang]
+	q := ch.Queues.Of(item.Gang.Queue)
 	isWithinQuota := item.Request.MilliGPU > 0 && !item.Gang.LacksQuota && q.Guarantees(item.Request, q.Parent)
-	return isWithinQuota && (o == nil || !o.Result.Holds) && ch.Rules.Blocked(item) == nil
+	return isWithinQuota && !ch.isServed(item) && ch.Rules.Blocked(item) == nil
+}
+
+// isServed reports whether the decision has given an item capacity. For an elastic unit, it is enough that its gang has grown.
+func (ch *Chooser) isServed(item *queue.Item) bool {
+	o := ch.Outcomes[item.Gang]
+	return o != nil && ((item.Unit == nil && o.Result.Holds) || o.Units > 0)
 }
 
 // takeEarliest gives an item what it would get at the earliest time at which it can start. The result holds nothing if no wait would help.
@@ -158,7 +184,7 @@ func (w *waitingOwners) harmedBy(borrower *facts.Result) []bool {
 	w.last, w.harmed, w.trials = borrower, make([]bool, len(w.all)), w.trials+1
 	defer w.Journal.Rollback(w.Journal.Checkpoint())
 	for k, o := range w.all {
-		if !w.Outcome(o.Gang).Result.Holds {
+		if !w.isServed(o.Item) {
 			then := w.takeAt(o.Item, o.start)
 			w.harmed[k] = !then.Holds || stoppedGPUs(then) > o.stopped
 		}

@@ -171,7 +171,7 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 		}
 		return
 	}
-	if isNewWork := len(g.Running) == 0 && rq.rules.ClaimOf(g) > rules.Bought; isNewWork && rq.chooser.HarmsOwner(item) {
+	if rq.leavesNodesToOwner(item) {
 		rq.cedePurchase(b)
 		return
 	}
@@ -199,10 +199,19 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 		return
 	}
 	for item := range rq.ItemsOf(g) {
+		if rq.leavesNodesToOwner(item) {
+			continue
+		}
 		if result := rq.chooser.Take(item, func(w rules.Way) bool { return w == rules.Way{Promised: true} }); result.Holds {
 			rq.turns.record(item, result)
 		}
 	}
+}
+
+// leavesNodesToOwner reports whether an item is new work that must not start on its bought nodes, because the owner of a quota needs them.
+func (rq *requests) leavesNodesToOwner(item *queue.Item) bool {
+	isNewWork := (len(item.Gang.Running) == 0 || item.Unit != nil) && rq.rules.ClaimOf(item.Gang) > rules.Bought
+	return isNewWork && rq.chooser.HarmsOwner(item)
 }
 
 // cedePurchase leaves the nodes of a request to the owner of a quota. The buyer then has its turn like any other borrower.
