@@ -186,6 +186,20 @@ func (s *stop) hadNodesBoughtForMove() bool {
 	})
 }
 
+// hasMovedToSave reports whether the victim has gone on from a checkpoint, with all its GPUs and at a lower price. That is a reason of its
+// own for a move, whoever has used the old nodes since.
+func (s *stop) hasMovedToSave() bool {
+	price := func(p *pod) float64 {
+		if p.machine == nil {
+			return 0
+		}
+		return dollars(charge{p.machine.group, gpusOf(p) / float64(max(1, p.machine.group.GPUs)), p.machine.IsReserved})
+	}
+	started := s.started[s.victim]
+	paysLess := total(started, gpusOf) >= total(s.pods, gpusOf) && total(started, price) < total(s.pods, price)-rounding
+	return paysLess && s.victim.Object != nil && s.victim.checkpointInterval() > 0
+}
+
 // wasUnlucky reports whether a workload that had the right to a stop has ended since, or may have been refused its nodes.
 func (j *Guarantees) wasUnlucky(s *stop) bool {
 	return slices.ContainsFunc(s.awaited, func(w *workload) bool {
@@ -194,7 +208,7 @@ func (j *Guarantees) wasUnlucky(s *stop) bool {
 }
 
 func (j *Guarantees) judgeStop(s *stop) {
-	isMovedAside := s.isBack() && !s.hadNodesBoughtForMove() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
+	isMovedAside := s.isBack() && !s.hadNodesBoughtForMove() && !s.hasMovedToSave() && slices.ContainsFunc(s.startedBy(s.movers), s.isOnItsNodes)
 	switch {
 	case s.isRenewal() && s.isBack():
 	case s.isPreemption():
