@@ -37,8 +37,15 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 			n := s.Node(i.Node)
 			hungUntil := hung.TerminationOf(n)
 			broken := isBroken(s, g, i) || !hungUntil.IsZero()
-			if (removable <= 0 && !broken) || i.IsGoing() || isRequested(s, i.ID) ||
-				inUse(i.ID) || (i.Node != "" && inUse(i.Node)) {
+			if i.IsGoing() || isRequested(s, i.ID) {
+				continue
+			}
+			isUsed := inUse(i.ID) || (i.Node != "" && inUse(i.Node))
+			// No request watches a booting instance that pods have inherited. If it never joins, no event tells them so.
+			if timeout := i.Launched.Add(g.ProvisionTimeout + time.Second); isUsed && isBooting(s, i) && s.Now.Before(timeout) {
+				next = times.Earliest(next, timeout)
+			}
+			if isUsed || (removable <= 0 && !broken) {
 				continue
 			}
 			cause, due := removalOf(s, g, i)
