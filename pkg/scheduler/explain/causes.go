@@ -76,6 +76,18 @@ func causeTexts(r *facts.Result) resultTexts {
 		return startFailedTexts(g)
 	case facts.ShortLivedPods:
 		return shortLivedPodsTexts(g)
+	case facts.PurchaseFailed:
+		return resultTexts{
+			message:    message.Plain("the purchase of nodes for it has just failed"),
+			nextAction: message.Plain("capmgr tries again in the next scheduling cycle"),
+		}
+	}
+	return holdTexts(r)
+}
+
+// holdTexts returns the texts of a result that has to leave room for another gang. They are empty for any other result.
+func holdTexts(r *facts.Result) resultTexts {
+	switch r.Cause {
 	case facts.ReservedLimit:
 		return reservedLimitTexts(r)
 	case facts.ReservedQuota:
@@ -92,11 +104,6 @@ func causeTexts(r *facts.Result) resultTexts {
 		return resultTexts{
 			message:    message.Format("its nodes would take the room in a scaling limit that is being made for %s", r.Awaited.Ref().Mention()),
 			nextAction: message.Plain("It can use what is left once that workload has its nodes"),
-		}
-	case facts.PurchaseFailed:
-		return resultTexts{
-			message:    message.Plain("the purchase of nodes for it has just failed"),
-			nextAction: message.Plain("capmgr tries again in the next scheduling cycle"),
 		}
 	}
 	return resultTexts{}
