@@ -21,13 +21,8 @@ import (
 // Nodes that belong to another autoscaler are left for it to terminate. No node is terminated while the cloud updates its group, because
 // the cloud launches new nodes, waits until they are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
-	notWorking := map[string]bool{} // These nodes are few, and listing them saves a lookup for each instance.
-	for _, n := range notable {
-		if !n.Usable || !n.IdleSince.IsZero() || n.Interruption != "" || n.DriverError != "" {
-			notWorking[n.Name] = true
-		}
-	}
-	hung := FindHungNodes(s, notable)
+	notWorking, hung := nodesWithoutWork(notable), FindHungNodes(s, notable)
+	isInUse := func(i snapshot.Instance) bool { return inUse(i.ID) || (i.Node != "" && inUse(i.Node)) }
 	for _, g := range s.NodeGroups {
 		if !MayShrink(g) {
 			continue
@@ -40,12 +35,11 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 			if i.IsGoing() || isRequested(s, i.ID) {
 				continue
 			}
-			isUsed := inUse(i.ID) || (i.Node != "" && inUse(i.Node))
-			// No request watches a booting instance that pods have inherited. If it never joins, no event tells them so.
-			if timeout := i.Launched.Add(g.ProvisionTimeout + time.Second); isUsed && isBooting(s, i) && s.Now.Before(timeout) {
-				next = times.Earliest(next, timeout)
+			if isInUse(i) {
+				next = times.Earliest(next, bootsUntil(s, g, i))
+				continue
 			}
-			if isUsed || (removable <= 0 && !broken) {
+			if removable <= 0 && !broken {
 				continue
 			}
 			cause, due := removalOf(s, g, i)
@@ -70,6 +64,26 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 		}
 	}
 	return steps, next
+}
+
+// nodesWithoutWork returns the names of the nodes that are idle or faulty. They are few, and listing them saves a lookup for each instance.
+func nodesWithoutWork(notable []*snapshot.Node) map[string]bool {
+	names := map[string]bool{}
+	for _, n := range notable {
+		if !n.Usable || !n.IdleSince.IsZero() || n.Interruption != "" || n.DriverError != "" {
+			names[n.Name] = true
+		}
+	}
+	return names
+}
+
+// bootsUntil returns the provision timeout of an instance that is still booting, or else zero. No request watches an instance that pods
+// have inherited, so no event would tell them that it never joins.
+func bootsUntil(s *snapshot.Snapshot, g *snapshot.NodeGroup, i snapshot.Instance) time.Time {
+	if timeout := i.Launched.Add(g.ProvisionTimeout + time.Second); isBooting(s, i) && s.Now.Before(timeout) {
+		return timeout
+	}
+	return time.Time{}
 }
 
 // MayShrink reports whether capmgr may terminate nodes of a group now.
