@@ -22,7 +22,6 @@ import (
 // the cloud launches new nodes, waits until they are ready, and only then drains the old ones.
 func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse func(name string) bool) (steps []plan.Step, next time.Time) {
 	notWorking, hung := nodesWithoutWork(notable), FindHungNodes(s, notable)
-	isInUse := func(i snapshot.Instance) bool { return inUse(i.ID) || (i.Node != "" && inUse(i.Node)) }
 	for _, g := range s.NodeGroups {
 		if !MayShrink(g) {
 			continue
@@ -35,7 +34,7 @@ func IdleNodesToTerminate(s *snapshot.Snapshot, notable []*snapshot.Node, inUse 
 			if i.IsGoing() || isRequested(s, i.ID) {
 				continue
 			}
-			if isInUse(i) {
+			if isInUse(i, inUse) {
 				next = times.Earliest(next, bootsUntil(s, g, i))
 				continue
 			}
@@ -75,6 +74,11 @@ func nodesWithoutWork(notable []*snapshot.Node) map[string]bool {
 		}
 	}
 	return names
+}
+
+// isInUse reports whether the decision uses an instance, by its ID or by the name of its node.
+func isInUse(i snapshot.Instance, inUse func(name string) bool) bool {
+	return inUse(i.ID) || (i.Node != "" && inUse(i.Node))
 }
 
 // bootsUntil returns the provision timeout of an instance that is still booting, or else zero. No request watches an instance that pods
