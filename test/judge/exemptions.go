@@ -6,6 +6,7 @@ import (
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -64,17 +65,27 @@ func (j *Limits) restoresLoss(s *step) bool {
 	return slices.ContainsFunc(j.lossesOf(s), func(l *loss) bool { return hasVersions(l.workload) || !l.isByCapmgr || !l.isOnSoundNode() })
 }
 
-// lostAbove returns the pods that a workload has lost before the limits of its queue were changed, or while the queue used more than it
-// may now, which means that they were changed earlier.
+// lostAbove returns the lost pods of a workload that may return above a limit, because it was not capmgr that took their room. Either the
+// queue was above the limit at the time of the loss, or the limit has changed since, or another scheduler has started work there.
 func (j *Limits) lostAbove(s *step, queue string, most float64, of func(*pod) float64) (lost []*pod) {
+	running := j.now.runningIn(queue)
 	for _, l := range j.lossesOf(s) {
 		then := l.from.queues[queue]
+		wasAbove := total(l.from.runningIn(queue), of) > most
 		hasChanged := then != nil && !equality.Semantic.DeepEqual(then.Spec.Resources, j.now.queues[queue].Spec.Resources)
-		if hasChanged || total(only(l.from.pods, func(p *pod) bool { return p.runs() && l.from.isIn(p.queue, queue) }), of) > most {
+		addedByOthers := only(running, func(p *pod) bool { return p.Spec.SchedulerName == corev1.DefaultSchedulerName && !l.from.runs(p) })
+		if wasAbove || hasChanged || total(running, of)-total(addedByOthers, of) <= most+rounding/2 {
 			lost = append(lost, l.pod)
 		}
 	}
 	return lost
+}
+
+// runs reports whether a pod was running in this view.
+func (v *view) runs(p *pod) bool { return v.byUID[p.UID] != nil && v.byUID[p.UID].runs() }
+
+func (v *view) runningIn(queue string) []*pod {
+	return only(v.pods, func(p *pod) bool { return p.runs() && v.isIn(p.queue, queue) })
 }
 
 func (j *Limits) isExempt(l limit, s *step) bool {

@@ -106,7 +106,7 @@ func (j *Limits) checkResources(s *step) {
 		if r == nil {
 			r = &queuev2.QueueResources{}
 		}
-		running := only(j.now.pods, func(p *pod) bool { return p.runs() && j.now.isIn(p.queue, q.Name) })
+		running := j.now.runningIn(q.Name)
 		for _, resource := range []struct {
 			unit string
 			most float64
