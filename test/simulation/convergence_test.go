@@ -103,11 +103,12 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 	if g.isComplete() && !g.suspended {
 		return ""
 	}
-	limit, quota, bounded := false, false, false
+	limit, quota, borrows, bounded := false, false, false, false
 	for _, q := range w.queueAndAncestors(g.queue) {
 		gpu := w.queues.get("/" + q).Spec.Resources.GPU
 		limit = limit || gpu.Limit >= 0 && w.use(q, g.uid, false)+g.gpus > int64(gpu.Limit*1000)
 		quota = quota || gpu.Quota >= 0 && w.use(q, g.uid, true)+g.gpus > int64(gpu.Quota*1000)
+		borrows = borrows || gpu.Quota >= 0 && w.use(q, g.uid, false)+g.gpus > int64(gpu.Quota*1000)
 		if s := w.config.Queues[q].Scaling; s != nil {
 			bounded = bounded || len(s.MaxNodes) > 0 ||
 				s.MaxGPUs != nil && (g.gpus == 0 ||
@@ -123,7 +124,7 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 	case plan.ExceedsLimit:
 		fits = limit
 	case plan.WaitingForQuota:
-		fits = limit || w.leavesRoomForWaitingGang(v)
+		fits = limit || w.namesWaitingGang(v, ", which is ahead of it") || borrows && w.namesWaitingGang(v, " could then preempt")
 	case plan.NonPreemptibleOverQuota:
 		fits = g.nonPreemptible && quota
 	case plan.ScalingLimitReached:
@@ -137,10 +138,10 @@ func (w *world) wrongStatus(g *gang, v plan.Status) string {
 	return fmt.Sprintf("%s has %v of %v pods, but its status is %s: %s", g.name, g.bound, g.min, v.Reason, v.Message)
 }
 
-// leavesRoomForWaitingGang reports whether a status says that the rest of a limit is reserved for a gang, and that gang is indeed waiting.
-func (w *world) leavesRoomForWaitingGang(v plan.Status) bool {
+// namesWaitingGang reports whether a status has the name of a gang before the given words, and that gang is indeed waiting.
+func (w *world) namesWaitingGang(v plan.Status, words string) bool {
 	return slices.ContainsFunc(w.gangs(), func(g *gang) bool {
-		return !g.isComplete() && strings.Contains(v.Message.String(), "/"+g.name+", which is ahead of it")
+		return !g.isComplete() && strings.Contains(v.Message.String(), "/"+g.name+words)
 	})
 }
 
