@@ -199,7 +199,7 @@ func (rq *requests) usePurchase(b *snapshot.CapacityRequest) {
 		return
 	}
 	for item := range rq.ItemsOf(g) {
-		if rq.leavesNodesToOwner(item) {
+		if !rq.rules.IsPermitted(item) || rq.leavesNodesToOwner(item) {
 			continue
 		}
 		if result := rq.chooser.Take(item, func(w rules.Way) bool { return w == rules.Way{Promised: true} }); result.Holds {
