@@ -29,6 +29,8 @@ type place struct {
 	hasLostNode bool
 	// perGPU is the cheapest charge for one GPU among the pods that it had.
 	perGPU charge
+	// ranOn has the IDs of the instances on which the lost pods ran.
+	ranOn []string
 	// overtaken says who has taken its room in a limit at overtakenAt.
 	overtaken   string
 	overtakenAt time.Time
@@ -98,13 +100,17 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 		return nil
 	}
 	var kept *place
-	for _, p := range only(w.stopped, func(p *pod) bool { return p.machine != nil && p.MilliGPU > 0 }) {
+	lost := only(w.stopped, func(p *pod) bool { return p.machine != nil && p.MilliGPU > 0 })
+	for _, p := range lost {
 		c := charge{p.machine.group, 1 / float64(p.machine.group.GPUs), p.machine.IsReserved}
 		if kept == nil || dollars(c) < dollars(kept.perGPU) {
 			kept = &place{lostAt: j.now.Now, goneAt: j.now.Now, had: total(w.stopped, gpusOf) + total(only(w.pods, (*pod).runs), gpusOf), perGPU: c}
 			kept.hasLostNode = slices.ContainsFunc(w.stopped, isLosingNode)
 			kept.wasOnSpot, kept.leavesUntil = p.isOnSpotUnasked(), j.now.Now.Add(leavingTime)
 		}
+	}
+	for _, p := range lost {
+		kept.ranOn = append(kept.ranOn, p.machine.ID)
 	}
 	return kept
 }
@@ -128,7 +134,11 @@ func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 	}
 	needed := w.place.perGPU
 	needed.share *= w.missing()
-	for _, l := range slices.Concat(j.now.limitsOf(w.queue), j.now.clusterLimits()) {
+	limits := j.now.limitsOf(w.queue)
+	if j.now.freeGPUsOn(w.place.ranOn) < w.missing() { // The cluster already pays for the nodes that wait for the pods.
+		limits = append(limits, j.now.clusterLimits()...)
+	}
+	for _, l := range limits {
 		with, without := l.sum(j.limits.charges(l.queue, []*step{s}, nil)), l.sum(j.limits.charges(l.queue, nil, nil))
 		if !isServed && with > without+rounding && with+l.measure(needed) > l.most+rounding {
 			return fmt.Sprintf("%s took its room among the %g %s of %s", s.name, l.most, l.unit, ownerName(l.queue))
@@ -139,4 +149,11 @@ func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 
 func (v *view) gpusIn(queue string) float64 {
 	return total(only(v.pods, func(p *pod) bool { return p.runs() && v.isIn(p.queue, queue) }), gpusOf)
+}
+
+// freeGPUsOn returns the GPUs of some instances that are usable, and on which no pod runs.
+func (v *view) freeGPUsOn(instances []string) float64 {
+	return total(only(v.machines, func(m *machine) bool { return m.isUsable() && slices.Contains(instances, m.ID) }), func(m *machine) float64 {
+		return float64(m.group.GPUs) - total(only(m.pods, (*pod).runs), gpusOf)
+	})
 }
