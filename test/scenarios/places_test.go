@@ -62,7 +62,12 @@ queues: [{name: org, %s}, {name: team, parent: org, quota: 3, %s}, {name: other,
 		{Name: "urgent", Data: []byte("pods: [{name: urgent, queue: team, priority: inference, cpu: 2, gpus: 1}]")},
 		{Name: eventsFile, Data: []byte("submit-jobs\nroll-out\n" + create + "\npass 15m\ncreate rival\npass 5m\nexpect-on work g5 3")},
 	}})
-	script := strings.ReplaceAll(strings.Join(events, "; "), "; ", "\n")
+	playOnFirstNode(t, s, strings.Join(events, "; "))
+}
+
+// playOnFirstNode plays events that are separated by semicolons, after it has put the workload's pod on node g5-01 in the place of POD.
+func playOnFirstNode(t *testing.T, s *scenario, events string) {
+	script := strings.ReplaceAll(events, "; ", "\n")
 	for _, p := range s.world.Pods() {
 		if p.Spec.NodeName == "g5-01" && strings.HasPrefix(p.Name, "work") {
 			script = strings.ReplaceAll(script, "POD", "pod/"+p.Name)

@@ -89,6 +89,16 @@ func (hs *Holds) placesInQueue(item *queue.Item) (stakes []preempt.Stake) {
 	return stakes
 }
 
+// placesOfOthers returns the open part of each kept place, apart from those of an item's own workload.
+func (hs *Holds) placesOfOthers(item *queue.Item) (stakes []preempt.Stake) {
+	for _, p := range hs.places {
+		if p.Workload != item.Gang.ReplacedBy() {
+			stakes = append(stakes, preempt.Stake{Gang: p.Holder(), Request: hs.stillOpen(p, p.Held).Request()})
+		}
+	}
+	return stakes
+}
+
 // yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's
 // request that does not count for its queue yet.
 func (hs *Holds) yieldsPlace(p *cluster.KeptPlace, item *queue.Item, uncharged snapshot.Resources) bool {
