@@ -42,6 +42,7 @@ queues: [{name: org, quota: 5, %s}, {name: other, parent: org, quota: 2}, {name:
 		{Name: clusterFile, Data: []byte(cluster)},
 		{Name: "work", Data: []byte(threeGPUs[kind])},
 		{Name: "owner", Data: []byte("rayJobs: [{name: owner, queue: other, workers: [{name: gpu, replicas: 2, min: 2, cpu: 2, gpus: 1}]}]")},
+		{Name: "small-owner", Data: []byte("pods: [{name: owner, queue: other, cpu: 2, gpus: 1}]")},
 		{Name: "borrower", Data: fmt.Appendf(nil, "pods: [{name: borrower, queue: %s, cpu: 2, gpus: 1}]", borrowerQueue)},
 		{Name: eventsFile, Data: []byte("submit-jobs\n" + create + "\npass 5h\nexpect-on work g5 3")},
 	}})
@@ -68,5 +69,17 @@ func TestBorrowerStartsDuringALossThatNobodyCanExploit(t *testing.T) {
 		t.Run(limitName, func(t *testing.T) {
 			playExposure(t, limit, "RayJob", "team", loss, "create borrower; pass 6m; expect-bound borrower 1")
 		})
+	}
+}
+
+// The node that boots for a borrower is enough for the owner. It is no reason to take the place of lost pods instead.
+func TestOwnerTakesABootingNodeBeforeAKeptPlace(t *testing.T) {
+	for limitName, limit := range fourGPUs {
+		for name, loss := range lossesOfTraining {
+			t.Run(limitName+"/"+name, func(t *testing.T) {
+				playExposure(t, limit, loss.kind, "team", "create borrower; pass 1m; create small-owner", loss.events,
+					"pass 20m; expect-on work g5 3; expect-on owner g5 1; expect-bound borrower 0")
+			})
+		}
 	}
 }

@@ -38,7 +38,7 @@ func (c Cluster) MayStop(item *queue.Item, stake Stake) bool {
 		contested = snapshot.GPU.Only(contested)
 	}
 	s := c.newSearch(Preemptor{Gang: item.Gang, Request: item.Request})
-	s.isAboutStake = true
+	s.isAboutStake, s.isAboutLoss = true, g.Place.IsHeld && !g.HasMinimum
 	if !s.outranks(v, contest{contested, stake.Request.MilliGPU > 0}) || s.isProtected(v) {
 		return false
 	}

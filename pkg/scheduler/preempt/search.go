@@ -117,6 +117,7 @@ type search struct {
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
 
 	isAboutStake  bool // The victim is no running work. See MayStop.
+	isAboutLoss   bool // That stake is the kept place of lost pods.
 	mayStopWork   bool // This is what mayStopAnyWork returned when the search began.
 	reclaimsFirst bool // This is what mayReclaimInstead returned then.
 	round         round

@@ -30,6 +30,7 @@ func (hs *Holds) HoldPlaces() {
 	}
 	for k, p := range hs.places {
 		hs.RequeueAt(p.Until)
+		hs.Queues.KeepPlace(p.Holder(), p.Held.Request())
 		yieldsTo := func(item *queue.Item) bool { return hs.yieldsPlace(p, item, snapshot.Resources{}) }
 		hs.all = append(hs.all, hold{p.Awaited, limits.PlaceHolds, yieldsTo, func(found *facts.Result) bool {
 			open := hs.stillOpen(p, p.Held)
