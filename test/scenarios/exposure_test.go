@@ -28,7 +28,7 @@ var lossesOfTraining = map[string]struct{ kind, events string }{
 
 // playExposure lets a workload use the three GPUs of its team's quota, so that one more fits within a limit. It then plays some events,
 // which can create an owner that needs two GPUs, and a borrower of the team that needs one. POD is the pod on node g5-01.
-func playExposure(t *testing.T, limit tightLimit, kind, borrowerQueue string, events ...string) {
+func playExposure(t *testing.T, limit tightLimit, work, borrowerQueue string, events ...string) {
 	t.Parallel()
 	config := fmt.Sprintf(`{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration, defaults: {scaling: {}},
   nodeGroups: [{name: g5, provider: aws, aws: {autoScalingGroup: g5}, maxNodes: %s}], %s}`, orDefault(limit.group, "8"), limit.config)
@@ -36,11 +36,14 @@ func playExposure(t *testing.T, limit tightLimit, kind, borrowerQueue string, ev
 nodes: [{name: cpu-1, type: m5.4xlarge}]
 queues: [{name: org, quota: 5, %s}, {name: other, parent: org, quota: 2}, {name: lab, parent: org, quota: 3},
   {name: team, parent: lab, quota: 3}, {name: sibling, parent: lab, quota: 0}]`, limit.parent)
-	create := when(kind == "JobSet", "submit work") + when(kind != "JobSet", "create work")
+	create := "create work"
+	if work == threeGPUs["JobSet"] {
+		create = "submit work"
+	}
 	s, _ := runScenario(t, &txtar.Archive{Files: []txtar.File{
 		{Name: configFile, Data: []byte(config)},
 		{Name: clusterFile, Data: []byte(cluster)},
-		{Name: "work", Data: []byte(threeGPUs[kind])},
+		{Name: "work", Data: []byte(work)},
 		{Name: "owner", Data: []byte("rayJobs: [{name: owner, queue: other, workers: [{name: gpu, replicas: 2, min: 2, cpu: 2, gpus: 1}]}]")},
 		{Name: "small-owner", Data: []byte("pods: [{name: owner, queue: other, cpu: 2, gpus: 1}]")},
 		{Name: "borrower", Data: fmt.Appendf(nil, "pods: [{name: borrower, queue: %s, cpu: 2, gpus: 1}]", borrowerQueue)},
@@ -56,7 +59,7 @@ func TestLossLetsNoBorrowerExposeWork(t *testing.T) {
 		for _, borrowerQueue := range []string{"team", "sibling"} {
 			for name, loss := range lossesOfTraining {
 				t.Run(limitName+"/"+borrowerQueue+"/"+name, func(t *testing.T) {
-					playExposure(t, limit, loss.kind, borrowerQueue, waiting, loss.events, "pass 20m; expect-on work g5 3; expect-bound borrower 0")
+					playExposure(t, limit, threeGPUs[loss.kind], borrowerQueue, waiting, loss.events, "pass 20m; expect-on work g5 3; expect-bound borrower 0")
 				})
 			}
 		}
@@ -67,7 +70,7 @@ func TestBorrowerStartsDuringALossThatNobodyCanExploit(t *testing.T) {
 	const loss = "operator stopped; node-gone g5-01; pass 1m"
 	for limitName, limit := range fourGPUs {
 		t.Run(limitName, func(t *testing.T) {
-			playExposure(t, limit, "RayJob", "team", loss, "create borrower; pass 6m; expect-bound borrower 1")
+			playExposure(t, limit, threeGPUs["RayJob"], "team", loss, "create borrower; pass 6m; expect-bound borrower 1")
 		})
 	}
 }
@@ -77,8 +80,32 @@ func TestOwnerTakesABootingNodeBeforeAKeptPlace(t *testing.T) {
 	for limitName, limit := range fourGPUs {
 		for name, loss := range lossesOfTraining {
 			t.Run(limitName+"/"+name, func(t *testing.T) {
-				playExposure(t, limit, loss.kind, "team", "create borrower; pass 1m; create small-owner", loss.events,
+				playExposure(t, limit, threeGPUs[loss.kind], "team", "create borrower; pass 1m; create small-owner", loss.events,
 					"pass 20m; expect-on work g5 3; expect-on owner g5 1; expect-bound borrower 0")
+			})
+		}
+	}
+}
+
+// The team of a lost replica is within its quota, so the replica gets the node that boots for another team's borrower.
+func TestLostPodTakesABootingNode(t *testing.T) {
+	for limitName, limit := range fourGPUs {
+		for _, kind := range []string{"Deployment", "StatefulSet", "RayJob"} {
+			t.Run(limitName+"/"+kind, func(t *testing.T) {
+				playExposure(t, limit, threeGPUs[kind], "sibling", "create borrower; pass 1m; refuse g5 insufficient capacity; interrupt g5-01",
+					"pass 10m; expect-on work g5 3; expect-evictions pod/borrower 0")
+			})
+		}
+	}
+}
+
+func TestLossLetsNoOwnWorkerExposeAJob(t *testing.T) {
+	const elastic = "rayClusters: [{name: work, queue: team, priority: train, workers: [{name: gpu, replicas: 3, min: 3, max: 6, cpu: 2, gpus: 1}]}]"
+	for limitName, limit := range fourGPUs {
+		for name, events := range map[string]string{"vanished node": "node-gone g5-01", "slow pod": "hang POD 4m", "interruption": "interrupt g5-01"} {
+			t.Run(limitName+"/"+name, func(t *testing.T) {
+				playExposure(t, limit, elastic, "team", "create owner; pass 5m; scale raycluster/work gpu 4; pass 5m", events,
+					"pass 20m; expect-on work g5 3; expect-bound owner 0")
 			})
 		}
 	}

@@ -157,14 +157,10 @@ func (q *Queue) BorrowsGPUs(ancestor *Queue) bool {
 	return false
 }
 
-// BeginsToBorrow reports whether a queue, or one between it and an ancestor, exceeds its GPU quota only with what the decision has given it.
-func (q *Queue) BeginsToBorrow(ancestor *Queue) bool {
-	for ; q != ancestor; q = q.Parent {
-		if quota := q.Quota.Of(snapshot.GPU); q.Working().MilliGPU <= quota && q.Allocated.MilliGPU-q.Finished.MilliGPU > quota {
-			return true
-		}
-	}
-	return false
+// BeginsToBorrow reports whether a queue exceeds its GPU quota only with what the decision has given it.
+func (q *Queue) BeginsToBorrow() bool {
+	quota := q.Quota.Of(snapshot.GPU)
+	return q.Working().MilliGPU <= quota && q.Allocated.MilliGPU-q.Finished.MilliGPU > quota
 }
 
 // HasFiniteQuotaFor reports whether somebody has set CPUs or memory aside for the work of a queue, including an additional request. The

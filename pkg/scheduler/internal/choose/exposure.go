@@ -6,6 +6,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/internal/cluster"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
@@ -24,42 +25,62 @@ type exposure struct {
 // unlessWorkIsExposed returns a result that has been charged, or a refusal if its start would have running work stopped for an owner.
 func (ch *Chooser) unlessWorkIsExposed(found facts.Result) facts.Result {
 	item := found.Item
-	own := ch.Queues.Of(item.Gang.Queue)
-	if ch.Preemption.IsTrial() || item.Request.MilliGPU == 0 || item.Gang.NonPreemptible {
+	if ch.UsesPurchase(&found) || ch.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
 		return found
 	}
-	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
-	ch.chargeStakes(ch.Holds.placesOfOthers(item), 1)
-	if !own.BeginsToBorrow(nil) || ch.UsesPurchase(&found) || ch.accounts.IsExempt(item.Gang, item.Unit, limits.PlaceHolds) {
-		return found
+	if owner := ch.exposesWorkTo(item); owner != nil {
+		return heldBack(item, owner, facts.ExposesWork)
+	}
+	return found
+}
+
+// exposesWorkTo returns an owner that could stop a whole gang, or take its place, only because an item that has been charged would borrow.
+// It returns nil if there is none, and changes nothing.
+func (ch *Chooser) exposesWorkTo(borrower *queue.Item) *gang.Info {
+	if ch.Preemption.IsTrial() || borrower.Request.MilliGPU == 0 || borrower.Gang.NonPreemptible {
+		return nil
+	}
+	own := ch.Queues.Of(borrower.Gang.Queue)
+	var teams []*queue.Queue
+	for team := own; team != nil; team = team.Parent {
+		if ch.beginsToBorrow(team, borrower) {
+			teams = append(teams, team)
+		}
+	}
+	if len(teams) == 0 {
+		return nil
 	}
 	e := ch.exposures[own]
 	if e.trials < maxHoldTrials {
-		e = exposure{e.trials + 1, ch.ownerThatWouldStopWork(item.Gang)}
+		e = exposure{e.trials + 1, ch.ownerThatWouldStopWork(borrower, teams)}
 		ch.exposures[own] = e
 	}
-	if e.owner == nil {
-		return found
-	}
-	return heldBack(item, e.owner, facts.ExposesWork)
+	return e.owner
 }
 
-// ownerThatWouldStopWork returns an owner that could stop a whole gang, or take its place, only because a borrower has started. It returns
-// nil if there is none, and changes nothing.
-func (ch *Chooser) ownerThatWouldStopWork(borrower *gang.Info) *gang.Info {
-	own := ch.Queues.Of(borrower.Queue)
+// beginsToBorrow reports whether an item that has been charged takes a team above its quota, given that the team's lost pods return.
+func (ch *Chooser) beginsToBorrow(team *queue.Queue, item *queue.Item) bool {
+	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
+	ch.Holds.chargePlaces(ch.Holds.placesBeside(item, team))
+	return team.BeginsToBorrow()
+}
+
+// ownerThatWouldStopWork returns an owner that would harm one of the teams which a borrower takes above their quotas, or nil.
+func (ch *Chooser) ownerThatWouldStopWork(borrower *queue.Item, teams []*queue.Queue) *gang.Info {
+	g := borrower.Gang
 	for _, q := range ch.Queues.All {
-		branch, _ := queue.Branches(own, q)
-		if branch == nil || !branch.BeginsToBorrow(branch.Parent) {
+		team, _ := queue.Branches(ch.Queues.Of(g.Queue), q)
+		if !slices.Contains(teams, team) {
 			continue
 		}
 		// A team that gives the borrower a higher priority than its other work has asked for that order.
-		isExposed := func(g *gang.Info) bool {
-			isOutranked := g.Queue == borrower.Queue && g.Priority < borrower.Priority
-			return !isOutranked && ch.Queues.Of(g.Queue).IsBelow(branch)
+		isExposed := func(harmed *gang.Info) bool {
+			isOutranked := harmed.Queue == g.Queue && harmed.Priority < g.Priority
+			return !isOutranked && ch.Queues.Of(harmed.Queue).IsBelow(team)
 		}
+		places := ch.Holds.placesBeside(borrower, team)
 		for _, item := range ch.firstWaiting(q) {
-			if ch.isOwner(item) && slices.ContainsFunc(ch.harmedAfterStarts(item, borrower), isExposed) {
+			if ch.isOwner(item) && slices.ContainsFunc(ch.harmedAfterStarts(item, places), isExposed) {
 				return item.Gang
 			}
 		}
@@ -67,18 +88,19 @@ func (ch *Chooser) ownerThatWouldStopWork(borrower *gang.Info) *gang.Info {
 	return nil
 }
 
-// harmedAfterStarts returns the gangs that an owner would stop, or whose places it could take, once everything runs that this decision has
-// found room for. The holds are ignored, because these starts may end them. It changes nothing.
-func (ch *Chooser) harmedAfterStarts(owner *queue.Item, borrower *gang.Info) (harmed []*gang.Info) {
+// harmedAfterStarts returns the gangs that an owner would stop, and those among some kept places that it could take, once everything runs
+// that this decision has found room for. The holds are ignored, because these starts may end them. It changes nothing.
+func (ch *Chooser) harmedAfterStarts(owner *queue.Item, places []*cluster.KeptPlace) (harmed []*gang.Info) {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	defer func(all []hold) { ch.Holds.all = all }(ch.Holds.all)
 	ch.Holds.all = nil
+	ch.Holds.chargePlaces(places)
 	ch.Queues.AssumeStarted()
 	// Lost pods are no victims, so no search can tell whether the owner would use its right to their place. A place is soon filled or given
 	// up, which keeps a needless wait short.
-	for _, p := range ch.Holds.places {
+	for _, p := range places {
 		stake := preempt.Stake{Gang: p.Holder(), Request: p.Held.Request(), IsCharged: true, Started: p.Held.StartedAt}
-		if p.Workload != borrower.ReplacedBy() && ch.Preemption.MayStop(owner, stake) {
+		if ch.Preemption.MayStop(owner, stake) {
 			harmed = append(harmed, stake.Gang)
 		}
 	}

@@ -90,14 +90,22 @@ func (hs *Holds) placesInQueue(item *queue.Item) (stakes []preempt.Stake) {
 	return stakes
 }
 
-// placesOfOthers returns the open part of each kept place, apart from those of an item's own workload.
-func (hs *Holds) placesOfOthers(item *queue.Item) (stakes []preempt.Stake) {
+// placesBeside returns the kept places below a queue, apart from the one that an item is about to fill.
+func (hs *Holds) placesBeside(item *queue.Item, q *queue.Queue) (places []*cluster.KeptPlace) {
 	for _, p := range hs.places {
-		if p.Workload != item.Gang.ReplacedBy() {
-			stakes = append(stakes, preempt.Stake{Gang: p.Holder(), Request: hs.stillOpen(p, p.Held).Request()})
+		isFilled := item.Unit == nil && item.Gang.Place.IsFirst && item.Gang.ReplacedBy() == p.Workload
+		if !isFilled && hs.Queues.Of(p.Held.Admission.Queue).IsBelow(q) {
+			places = append(places, p)
 		}
 	}
-	return stakes
+	return places
+}
+
+// chargePlaces counts the open part of some kept places for their queues, as the lost pods did. The caller has to roll back.
+func (hs *Holds) chargePlaces(places []*cluster.KeptPlace) {
+	for _, p := range places {
+		hs.Queues.Use(p.Holder(), hs.stillOpen(p, p.Held).Request(), snapshot.Resources{})
+	}
 }
 
 // yieldsPlace reports whether an item belongs to a workload, or could have preempted its lost pods. uncharged is the part of the item's

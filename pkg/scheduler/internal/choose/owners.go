@@ -53,10 +53,10 @@ func (ch *Chooser) awaitsProtections(g *gang.Info) bool {
 func (ch *Chooser) HarmsOwner(buyer *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Promises.Lift(buyer.Pods)
-	kept := ch.Holds.placesOfOthers(buyer)
 	owners := ch.findOwners(ch.firstWaitingOrGrowing, func(item *queue.Item) bool {
 		defer ch.Journal.Rollback(ch.Journal.Checkpoint())
-		ch.chargeStakes(kept, 1) // The buyer borrows if kept places use up the quota of its team.
+		team, _ := queue.Branches(ch.Queues.Of(buyer.Gang.Queue), ch.Queues.Of(item.Gang.Queue))
+		ch.Holds.chargePlaces(ch.Holds.placesBeside(buyer, team)) // The buyer borrows if these use up the quota of its team.
 		stake := preempt.Stake{Gang: buyer.Gang, Request: buyer.Request}
 		return item.Gang.Queue != buyer.Gang.Queue && !ch.Buyers[item.Gang.ID] && ch.Preemption.MayStop(item, stake)
 	})
