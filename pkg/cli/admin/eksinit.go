@@ -214,8 +214,7 @@ func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1
 			g.Name = fmt.Sprintf("%s-%d", g.Name, used[g.Name])
 		}
 		c.NodeGroups = append(c.NodeGroups, g)
-		// Allow the current nodes and a quarter of the remaining ones. That is enough to try the group without surprises on the bill.
-		n := s.Desired + (s.Max-s.Desired+3)/4
+		n := s.Desired + nodesToTry(s)
 		nodes += int32(n)                         //nolint:gosec // AWS has int32, too
 		gpus += int32(n) * int32(s.Template.GPUs) //nolint:gosec // a few per node
 		cost += priceOf(s) * v1alpha1.Dollars(n)
@@ -224,6 +223,16 @@ func proposeConfig(cluster, region string, groups []aws.GroupSettings) *v1alpha1
 	c.Limits = v1alpha1.ClusterLimits{MaxNodes: &nodes, MaxHourlyCost: &cost}
 	c.Defaults.Scaling = &v1alpha1.Scaling{MaxGPUs: &gpus}
 	return c
+}
+
+// nodesToTry returns how many nodes a group may add at first. A quarter of the remaining ones is enough to try it without surprises on the
+// bill, but the first job of the guide needs two GPUs.
+func nodesToTry(s aws.GroupSettings) int {
+	remaining := s.Max - s.Desired
+	if s.Template.GPUs == 1 {
+		return min(remaining, max(2, (remaining+3)/4))
+	}
+	return (remaining + 3) / 4
 }
 
 // nodeGroupOf returns the node group of an Auto Scaling group, named after its instances, such as g5-xlarge-us-east-1a.
@@ -275,7 +284,7 @@ func printConfig(out io.Writer, c *v1alpha1.Config, groups []aws.GroupSettings) 
 		{"For workloads without a queue label.", v1alpha1.Config{DefaultQueue: c.DefaultQueue}},
 		{"The webhook sets the scheduler and the queue of the pods that KubeRay creates.", v1alpha1.Config{Webhook: c.Webhook}},
 		{"The IAM policies require the cluster name in the tag capmgr.io/cluster.", v1alpha1.Config{AWS: c.AWS}},
-		{"The nodes that run now, and a quarter of those that each node group can add. The cost is rounded up.\n" +
+		{"The nodes that run now, and a quarter of those that each node group can add, but at least two GPUs. The cost is rounded up.\n" +
 			"# With the maximum number of nodes in all node groups, it would be " + perHour(all) + ".",
 			v1alpha1.Config{Limits: c.Limits}},
 		{"For each queue without scaling limits of its own: the GPUs of these nodes.",

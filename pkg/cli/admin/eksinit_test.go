@@ -96,7 +96,7 @@ defaultQueue: default
 webhook: {}
 # The IAM policies require the cluster name in the tag capmgr.io/cluster.
 aws: {region: us-east-1, clusterName: ray-prod}
-# The nodes that run now, and a quarter of those that each node group can add. The cost is rounded up.
+# The nodes that run now, and a quarter of those that each node group can add, but at least two GPUs. The cost is rounded up.
 # With the maximum number of nodes in all node groups, it would be $33.112 per hour.
 limits: {maxNodes: 9, maxHourlyCost: "24.00"}
 # For each queue without scaling limits of its own: the GPUs of these nodes.
@@ -185,5 +185,27 @@ func TestEKSInitWithoutNodeGroups(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// The RayJob with which the guide proves the whole path needs two GPUs.
+func TestEKSInitAllowsTheFirstJob(t *testing.T) {
+	for _, tc := range []struct {
+		instanceType string
+		desired, max int
+		want         string
+	}{
+		{"g5.xlarge", 0, 1, `{maxNodes: 1, maxHourlyCost: "2.00"}`},
+		{"g5.xlarge", 0, 2, `{maxNodes: 2, maxHourlyCost: "3.00"}`},
+		{"g5.xlarge", 2, 6, `{maxNodes: 4, maxHourlyCost: "5.00"}`},
+		{"g5.12xlarge", 0, 4, `{maxNodes: 1, maxHourlyCost: "6.00"}`},
+	} {
+		stdout, _, err := runEKSInit(t, []fakeaws.GroupConfig{{
+			Name: "gpu", InstanceType: tc.instanceType, Zone: "us-east-1a", Desired: tc.desired, Max: tc.max,
+			Tags: map[string]string{"kubernetes.io/cluster/ray-prod": "owned"},
+		}})
+		if err != nil || !strings.Contains(stdout, "limits: "+tc.want) {
+			t.Errorf("%+v: %v\n%s", tc, err, stdout)
+		}
 	}
 }
