@@ -1,7 +1,7 @@
 package simulate
 
 import (
-	"maps"
+	"regexp"
 	"slices"
 
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
@@ -10,17 +10,31 @@ import (
 // readStartParams are the options of `ray start` that capmgr reads.
 var readStartParams = []string{"num-cpus", "num-gpus", "memory", "resources", "labels", "port", "dashboard-port"}
 
+// plainValue matches a number, a list of labels or a JSON object. KubeRay passes the options to a shell, so any other value may hide further
+// arguments or a command.
+var plainValue = regexp.MustCompile(`^\s*([\w./"'\\+-]|\s*[:=,{}]\s*)*\s*$`)
+
+func redactStartParams(params map[string]string) {
+	for name, value := range params {
+		switch {
+		case !slices.Contains(readStartParams, name):
+			delete(params, name)
+		case !plainValue.MatchString(value):
+			params[name] = RemovedText
+		}
+	}
+}
+
 // redactRay edits a part of a Ray object. A status keeps only the fields that capmgr reads, because Ray puts logs and tracebacks there.
 func redactRay(part any) {
-	isUnread := func(param, _ string) bool { return !slices.Contains(readStartParams, param) }
 	switch o := part.(type) {
 	case *rayv1.RayClusterSpec:
 		o.GcsFaultToleranceOptions, o.HeadServiceAnnotations = nil, nil
 	case *rayv1.HeadGroupSpec:
 		o.HeadService, o.IngressOptions = nil, nil
-		maps.DeleteFunc(o.RayStartParams, isUnread)
+		redactStartParams(o.RayStartParams)
 	case *rayv1.WorkerGroupSpec:
-		maps.DeleteFunc(o.RayStartParams, isUnread)
+		redactStartParams(o.RayStartParams)
 	case *rayv1.AutoscalerOptions:
 		o.Env, o.EnvFrom, o.Command, o.Args = nil, nil, nil, nil
 	case *rayv1.CollectorOptions:
