@@ -21,6 +21,10 @@ import (
 
 func newMigrateCommand() *cobra.Command {
 	var o migration
+	ownImage := " --set image.repository=registry.example.com/capmgr"
+	if version.IsRelease() {
+		ownImage = ""
+	}
 	kai := &cobra.Command{
 		Use:   "kai",
 		Short: "Move a cluster from KAI Scheduler to capmgr, or back",
@@ -32,7 +36,7 @@ and run the command again later to continue.
 
 The exit status is 0 if no steps remain, 1 if some do, and 255 after an error.`,
 		Example: `  capmgr migrate kai
-  capmgr migrate kai --apply --config config.yaml --set image.repository=registry.example.com/capmgr
+  capmgr migrate kai --apply --config config.yaml` + ownImage + `
   capmgr migrate kai --back --apply`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
