@@ -5,6 +5,8 @@ import (
 	"io"
 	"regexp"
 	"strings"
+
+	"github.com/capmgr/capmgr/pkg/util/version"
 )
 
 // repositoryPath matches paths that cannot be replaced with a URL, so that a command can use them only in a checkout of the repository.
@@ -28,7 +30,6 @@ func Fprint(w io.Writer, r Report) {
 		fmt.Fprintf(w, "%-8s %s\n", "ok", name)
 	}
 	if needsCheckout {
-		fmt.Fprintln(w, "\nPaths that begin with deploy/ are in capmgr's repository. To get it, run:\n"+
-			"  git clone https://github.com/capmgr/capmgr && cd capmgr")
+		fmt.Fprintf(w, "\nPaths that begin with deploy/ are in capmgr's repository. To get it, run:\n  %s && cd capmgr\n", version.CloneCommand())
 	}
 }

@@ -17,6 +17,16 @@ var (
 // IsRelease reports whether this version has a published chart and images.
 func IsRelease() bool { return releaseVersion.MatchString(Get()) }
 
+// CloneCommand returns the command that fetches the files of this version.
+func CloneCommand() string { return cloneCommand(Get()) }
+
+func cloneCommand(version string) string {
+	if releaseVersion.MatchString(version) {
+		return "git clone --branch " + version + " " + repository
+	}
+	return "git clone " + repository
+}
+
 // WithLinks replaces repository paths in a text with URLs, for users who have no checkout. Only releases have a published chart, so
 // other versions keep the path of the chart.
 func WithLinks(text string) string { return withLinks(text, Get()) }

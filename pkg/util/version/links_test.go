@@ -17,3 +17,11 @@ func TestWithLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestCloneCommand(t *testing.T) {
+	for version, want := range map[string]string{"1070ff0": "git clone " + repository, "v1.2.3": "git clone --branch v1.2.3 " + repository} {
+		if got := cloneCommand(version); got != want {
+			t.Errorf("%s: got %q, want %q", version, got, want)
+		}
+	}
+}
