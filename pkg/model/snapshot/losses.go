@@ -107,9 +107,9 @@ func (l Loss) Split(successors []*Pod) (replaced, rest Loss) {
 	replaced, rest = l, l
 	replaced.Pods, rest.Pods = nil, slices.Clone(l.Pods)
 	for _, s := range successors {
-		k := slices.IndexFunc(rest.Pods, func(p LostPod) bool { return p.Subgroup == s.Group })
+		k := rest.nextReplaced(func(p LostPod) bool { return p.Subgroup == s.Group })
 		if k < 0 {
-			k = slices.IndexFunc(rest.Pods, func(p LostPod) bool { return p.IsLike(s) })
+			k = rest.nextReplaced(func(p LostPod) bool { return p.IsLike(s) })
 		}
 		if k >= 0 {
 			replaced.Pods = append(replaced.Pods, rest.Pods[k])
@@ -117,6 +117,15 @@ func (l Loss) Split(successors []*Pod) (replaced, rest Loss) {
 		}
 	}
 	return replaced, rest
+}
+
+// nextReplaced returns the position of the matching pod that a successor replaces, or -1. A pod that still has its room comes first, or that
+// room would let another successor start beyond a limit.
+func (l Loss) nextReplaced(matches func(LostPod) bool) int {
+	if k := slices.IndexFunc(l.Pods, func(p LostPod) bool { return !p.IsTaken && matches(p) }); k >= 0 {
+		return k
+	}
+	return slices.IndexFunc(l.Pods, matches)
 }
 
 // IsLike reports whether a pod could be the successor. A head does not replace a GPU worker.
