@@ -23,6 +23,8 @@ type loss struct {
 	from                   *view
 	stoppedAt, goneAt      time.Time
 	isByCapmgr, isReplaced bool
+	// earlier has the losses that were not yet replaced when the pod stopped.
+	earlier []*loss
 }
 
 func (l *loss) isReplaceableBy(p *pod) bool {
@@ -71,7 +73,7 @@ func (j *Limits) lostAbove(s *step, queue string, most float64, of func(*pod) fl
 	running := j.now.runningIn(queue)
 	for _, l := range j.lossesOf(s) {
 		then := l.from.queues[queue]
-		wasAbove := total(l.from.runningIn(queue), of) > most
+		wasAbove := l.usedBefore(queue, most, of) > most
 		hasChanged := then != nil && !equality.Semantic.DeepEqual(then.Spec.Resources, j.now.queues[queue].Spec.Resources)
 		addedByOthers := only(running, func(p *pod) bool { return p.Spec.SchedulerName == corev1.DefaultSchedulerName && !l.from.runs(p) })
 		if wasAbove || hasChanged || total(running, of)-total(addedByOthers, of) <= most+rounding/2 {
@@ -79,6 +81,17 @@ func (j *Limits) lostAbove(s *step, queue string, most float64, of func(*pod) fl
 		}
 	}
 	return lost
+}
+
+// usedBefore returns what a queue used just before a loss. That includes the earlier losses that may return because it was above its limit.
+func (l *loss) usedBefore(queue string, most float64, of func(*pod) float64) float64 {
+	used := total(l.from.runningIn(queue), of)
+	for _, e := range l.earlier {
+		if !e.isByCapmgr && e.from.isIn(e.queue, queue) && total(e.from.runningIn(queue), of) > most {
+			used += of(e.pod)
+		}
+	}
+	return used
 }
 
 // runs reports whether a pod was running in this view.

@@ -63,8 +63,9 @@ func (j *Limits) advance(c Cluster, isByCapmgr bool) {
 	}
 	j.before, j.now = j.now, newView(c, j.now)
 	j.forgetPurchases()
+	open := only(j.losses, func(l *loss) bool { return !l.isReplaced })
 	for _, p := range j.now.stoppedSince(j.before) {
-		j.losses = append(j.losses, &loss{pod: p, from: j.before, stoppedAt: c.Now, goneAt: c.Now, isByCapmgr: isByCapmgr})
+		j.losses = append(j.losses, &loss{pod: p, from: j.before, stoppedAt: c.Now, goneAt: c.Now, isByCapmgr: isByCapmgr, earlier: open})
 	}
 }
 
