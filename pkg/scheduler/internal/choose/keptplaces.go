@@ -134,7 +134,8 @@ func (hs *Holds) takeCredits(found *facts.Result) {
 	for _, p := range hs.KeptPlaces {
 		open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken())
 		if !hs.yieldsPlace(p, found.Item, snapshot.Resources{}) { // Its held pods are among the earlier ones.
-			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(p.Held.Pods, lost) })
+			held := hs.stillOpen(p, p.Held)
+			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(held.Pods, lost) })
 		}
 		switch {
 		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(hs.TakenLosses, p.Workload):
