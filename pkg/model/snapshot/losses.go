@@ -119,6 +119,22 @@ func (l Loss) Split(successors []*Pod) (replaced, rest Loss) {
 	return replaced, rest
 }
 
+// After returns what is left of a loss once some pods of its workload have started. If they have more GPUs than the pods that they replace
+// still had room for, they have taken the room of the others, as other work would have.
+func (l Loss) After(started []*Pod) Loss {
+	replaced, rest := l.Split(started)
+	excess := -replaced.Untaken().Request().MilliGPU
+	for _, s := range started {
+		excess += s.Request.MilliGPU
+	}
+	for k := range rest.Pods {
+		if p := &rest.Pods[k]; excess > 0 && !p.IsTaken && p.Request.MilliGPU > 0 {
+			p.IsTaken, excess = true, excess-p.Request.MilliGPU
+		}
+	}
+	return rest
+}
+
 // nextReplaced returns the position of the matching pod that a successor replaces, or -1. A pod that still has its room comes first, or that
 // room would let another successor start beyond a limit.
 func (l Loss) nextReplaced(matches func(LostPod) bool) int {

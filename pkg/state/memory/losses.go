@@ -65,7 +65,7 @@ func (m *Memory) AddLosses(s, previous *snapshot.Snapshot, intentOf func(uid str
 	for workload, l := range m.Losses {
 		l.awaitHungNodes(s)
 		l.Successors.Seen = len(l.Successors.among(gangs[workload]))
-		if _, open := l.Split(assumedPods(gangs[workload])); len(open.Pods) > 0 {
+		if open := l.After(assumedPods(gangs[workload])); len(open.Pods) > 0 {
 			if s.Losses == nil {
 				s.Losses = map[string]snapshot.Loss{}
 			}
@@ -164,7 +164,7 @@ func (l *Loss) endPlaceIfWhole(g *snapshot.Gang) {
 
 func (l *Loss) fill(started []*snapshot.Pod) {
 	if len(l.Pods) > 0 {
-		_, l.Loss = l.Split(started)
+		l.Loss = l.After(started)
 	}
 }
 
