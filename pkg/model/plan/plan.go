@@ -53,8 +53,8 @@ type Plan struct {
 	Refusals []snapshot.Refusal `json:"-"`
 	// Readmitted are running gangs whose new labels apply from now on. See snapshot.Admission.
 	Readmitted []snapshot.GangID `json:"-"`
-	// TakenLosses has the keys of the snapshot's losses whose room has gone to other work.
-	TakenLosses []string `json:"-"`
+	// TakenLosses has the parts of the snapshot's losses whose room has gone to other work, under the same keys.
+	TakenLosses map[string]snapshot.Loss `json:"-"`
 
 	// KeptFor has the queue for whose minGPUs or CapacityBuffer a node is kept, by the name of the node. The queue pays for it.
 	KeptFor map[string]string `json:"-"`

@@ -20,9 +20,9 @@ func (m *Memory) Remember(p *plan.Plan, decided func(snapshot.GangID) *snapshot.
 	m.recordTransits(p, decided)
 	m.recordWorkerLosses(p)
 	m.recordRefusals(p.Refusals, decided)
-	for _, workload := range p.TakenLosses {
+	for workload, taken := range p.TakenLosses {
 		m.isUrgent = true // The next leader would let the lost pods return above the limit.
-		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = true })
+		m.Losses[workload].editPods(func(lost *snapshot.LostPod) { lost.IsTaken = lost.IsTaken || taken.Has(lost.UID) })
 		delete(m.Vacancies, workload)
 	}
 	for _, id := range p.Readmitted {

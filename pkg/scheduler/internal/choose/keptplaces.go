@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sort"
 
 	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/gang"
@@ -128,22 +129,19 @@ func (hs *Holds) crowdsOutOfQueue(found *facts.Result, loss snapshot.Loss, earli
 		(hs.Market != nil && hs.Market.Limits.CrowdsOutOfQueue(item.Gang.Queue, found.Placed, loss, earlier))
 }
 
-// takeCredits ends the credits of the workloads whose room a result has been allowed to use.
+// takeCredits ends the credits of the lost pods whose room a result has been allowed to use.
 func (hs *Holds) takeCredits(found *facts.Result) {
 	earlier := hs.heldAgainst(found.Item, hs.places)
 	for _, p := range hs.KeptPlaces {
-		open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken())
+		if p.Workload == found.Item.Gang.ReplacedBy() {
+			continue
+		}
+		open := hs.stillOpen(p, hs.untaken(p))
 		if !hs.yieldsPlace(p, found.Item, snapshot.Resources{}) { // Its held pods are among the earlier ones.
 			held := hs.stillOpen(p, p.Held)
 			open = open.Only(func(lost snapshot.LostPod) bool { return !slices.Contains(held.Pods, lost) })
 		}
-		switch {
-		case len(open.Pods) == 0, p.Workload == found.Item.Gang.ReplacedBy(), slices.Contains(hs.TakenLosses, p.Workload):
-		case hs.crowdsOutOfQueue(found, open, earlier):
-			hs.take(p)
-		default:
-			earlier = append(earlier, open)
-		}
+		earlier = append(earlier, hs.take(p, open, func(part snapshot.Loss) bool { return hs.crowdsOutOfQueue(found, part, earlier) }))
 	}
 }
 
@@ -156,20 +154,36 @@ func (hs *Holds) takeRoomInQueues(item *queue.Item) {
 	}
 	var earlier []snapshot.Loss
 	for _, p := range hs.KeptPlaces {
-		switch open := hs.stillOpen(p, hs.Snapshot.Losses[p.Workload].Untaken()); {
-		case len(open.Pods) == 0, slices.Contains(hs.TakenLosses, p.Workload):
-		case hs.Queues.CrowdsOut(item, open, earlier):
-			hs.take(p)
-		default:
-			earlier = append(earlier, open)
-		}
+		open := hs.stillOpen(p, hs.untaken(p))
+		earlier = append(earlier, hs.take(p, open, func(part snapshot.Loss) bool { return hs.Queues.CrowdsOut(item, part, earlier) }))
 	}
 }
 
-func (hs *Holds) take(p *cluster.KeptPlace) {
+// untaken returns the lost pods of a workload whose room neither an earlier decision nor this one has given away.
+func (hs *Holds) untaken(p *cluster.KeptPlace) snapshot.Loss {
+	return hs.Snapshot.Losses[p.Workload].Untaken().Only(func(lost snapshot.LostPod) bool { return !hs.TakenLosses[p.Workload].Has(lost.UID) })
+}
+
+// take gives away the room of as few open pods as necessary, and returns the others. The held pods are the last to lose theirs.
+func (hs *Holds) take(p *cluster.KeptPlace, open snapshot.Loss, isCrowdedOut func(snapshot.Loss) bool) snapshot.Loss {
+	if len(open.Pods) == 0 || !isCrowdedOut(open) {
+		return open
+	}
+	pods := slices.Concat(
+		open.Only(func(lost snapshot.LostPod) bool { return p.Held.Has(lost.UID) }).Pods,
+		open.Only(func(lost snapshot.LostPod) bool { return !p.Held.Has(lost.UID) }).Pods,
+	)
+	first := func(n int) snapshot.Loss {
+		open.Pods = pods[:n]
+		return open
+	}
+	fitting := sort.Search(len(pods), func(last int) bool { return isCrowdedOut(first(last + 1)) })
 	before := hs.TakenLosses
-	hs.TakenLosses = append(slices.Clip(before), p.Workload)
+	hs.TakenLosses = map[string]snapshot.Loss{}
+	maps.Copy(hs.TakenLosses, before)
+	hs.TakenLosses[p.Workload] = snapshot.Loss{Pods: slices.Concat(before[p.Workload].Pods, pods[fitting:])}
 	hs.Journal.Record(func() { hs.TakenLosses = before })
+	return first(fitting)
 }
 
 // HeldNodes returns the usable nodes on which lost pods ran that an item must leave room for, with the reservation for each. If the item is

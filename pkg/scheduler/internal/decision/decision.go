@@ -38,7 +38,7 @@ type Decision struct {
 	Failed map[snapshot.GangID]bool
 
 	// TakenLosses becomes the field of the plan, which the final rollback must not change.
-	TakenLosses []string
+	TakenLosses map[string]snapshot.Loss
 	// AwaitedNodes has the nodes that are kept for pods which will move there, both by name and by instance ID.
 	AwaitedNodes []string
 

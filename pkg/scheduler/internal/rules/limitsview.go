@@ -42,7 +42,8 @@ func (lv *limitsView) IsExempt(g *gang.Info, p *snapshot.Pod, from limits.Restri
 }
 
 func (lv *limitsView) Loss(g *gang.Info) snapshot.Loss {
-	if l := lv.Snapshot.Losses[g.ReplacedBy()]; l.Admission.Queue == g.Queue && !slices.Contains(lv.TakenLosses, g.ReplacedBy()) {
+	_, isTaken := lv.TakenLosses[g.ReplacedBy()]
+	if l := lv.Snapshot.Losses[g.ReplacedBy()]; l.Admission.Queue == g.Queue && !isTaken {
 		return l.Untaken()
 	}
 	return snapshot.Loss{}

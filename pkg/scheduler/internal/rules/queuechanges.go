@@ -16,7 +16,7 @@ func (ru *Rules) IsHeldUpByQueue(g *gang.Info) bool {
 }
 
 // refusalDespiteLoss returns why the queue refuses an item of a gang that may get its lost pods back. That applies to the pods that the gang
-// did not have, and to all of them once this decision has given their room to other work.
+// did not have, and to all of them in a decision that gives some of their room to other work. The next one knows which may still return.
 func (ru *Rules) refusalDespiteLoss(item *queue.Item) *facts.Result {
 	g := item.Gang
 	slip := ru.Slips[g.ID]
@@ -24,7 +24,7 @@ func (ru *Rules) refusalDespiteLoss(item *queue.Item) *facts.Result {
 		return nil
 	}
 	isAdditional := item.Unit != nil && !slices.Contains(slip.Restored, item.Unit.Order)
-	if isAdditional || slices.Contains(ru.TakenLosses, g.ReplacedBy()) {
+	if _, isTaken := ru.TakenLosses[g.ReplacedBy()]; isAdditional || isTaken {
 		return slip.Refusal
 	}
 	return nil
