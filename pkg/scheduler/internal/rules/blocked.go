@@ -35,9 +35,6 @@ func (ru *Rules) ObstacleOf(item *queue.Item, needsAll bool) *facts.Result {
 	if r := ru.NotAdmitted(g); r != nil {
 		return r
 	}
-	if r := ru.refusalDespiteLoss(item); r != nil {
-		return r
-	}
 	if item.Unit == nil {
 		var limit *queue.Exceeded
 		if knowsMinimum(g) {
@@ -56,6 +53,10 @@ func (ru *Rules) ObstacleOf(item *queue.Item, needsAll bool) *facts.Result {
 			isNew := (g.LastStatus == "" || g.RootOwner.Kind == "RayService") && !ru.HasPassed(g.Created.Add(podCreationGrace))
 			return &facts.Result{Reason: plan.GangIncomplete, Cause: facts.MissingPods, Gang: g, Provisional: isNew}
 		}
+	}
+	// This must follow the check for missing pods. The item goes on to compete for room, which it cannot do without pods.
+	if r := ru.refusalDespiteLoss(item); r != nil {
+		return r
 	}
 	if r := ru.Accounts.BudgetSpent(g, item.Unit); r != nil {
 		return r
