@@ -115,6 +115,7 @@ func (s *Starts) creditsOf(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, 
 }
 
 // evictionCredit returns what this decision has saved a queue that pays for a pod, if the pod is moved or preempts work of its own queue.
+// Work that is only moved out of the pod's way has not been preempted, unless the pod outranks it.
 func (s *Starts) evictionCredit(a placement.Arrival, payer string) (credits []credit) {
 	add := func(group string) {
 		credits = append(credits, credit{amount{}.plus(s.used(payer).growth.seenFrom(a.Node.Group), -1), []string{group}})
@@ -122,19 +123,25 @@ func (s *Starts) evictionCredit(a placement.Arrival, payer string) (credits []cr
 	if from := s.snapshot.Node(a.Pod.Node); from != nil && !s.isSuperseded(gangOf(s.snapshot, a.Pod)) {
 		add(from.Group)
 	}
-	if s.evictsOwnWork(a, func(g *snapshot.Gang) bool { return g.End == nil && !g.Deleted && !s.isSuperseded(g) }) {
+	isPreempted := func(g *snapshot.Gang, p *snapshot.Pod) bool {
+		isMovedAside := a.Gang != nil && !a.Gang.OutranksInQueue(g) && s.nodes.NodeOf(p) != nil
+		return g.End == nil && !g.Deleted && !s.isSuperseded(g) && !isMovedAside
+	}
+	if s.evictsOwnWork(a, isPreempted) {
 		add(a.Node.Group)
 	}
 	return credits
 }
 
-// evictsOwnWork reports whether the decision evicts one of some gangs of the same queue from a node for an arrival there.
-func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang) bool) bool {
+// evictsOwnWork reports whether the decision evicts one of some pods of the same queue from a node for an arrival there.
+func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang, *snapshot.Pod) bool) bool {
 	return slices.ContainsFunc(a.Node.Pods, func(p *snapshot.Pod) bool {
 		g := s.snapshot.Gang(p.Gang)
-		return g != nil && g.Queue == s.queueOf(a) && counts(g) && s.decision.IsEvictedFor(p, a.Pod.Gang)
+		return g != nil && g.Queue == s.queueOf(a) && counts(g, p) && s.decision.IsEvictedFor(p, a.Pod.Gang)
 	})
 }
+
+func anyWork(*snapshot.Gang, *snapshot.Pod) bool { return true }
 
 // headCredit lets the head or the submitter of a running gang have a node without GPUs, or any place that costs nothing. The gang's GPUs
 // would otherwise be paid for in vain.

@@ -16,10 +16,9 @@ func (s *Starts) getsEmptyNode(a placement.Arrival) bool {
 	if a.Pod.Node != "" || g.RestartOf != nil || s.isWithinQuota(a) {
 		return true
 	}
-	anyGang := func(*snapshot.Gang) bool { return true }
 	// Any waiting replica could pass for the one that is moved, so replicas get only the planned destinations.
 	isExempt := g.Kind != "Pod" && s.decision.IsExempt(g, firstPod(a), NoSettings)
-	return isOfMinimum(a) && (isExempt || s.evictsOwnWork(a, anyGang))
+	return isOfMinimum(a) && (isExempt || s.evictsOwnWork(a, anyWork))
 }
 
 // isWithinQuota reports whether the GPU quota covers a pod. It covers a pod without GPUs, such as a Ray head, only as a part of a minimum

@@ -285,6 +285,8 @@ func (s *search) finish() (ok bool, err error) {
 	ok = ok && (s.moves() || s.leavesProtectedMinimums())
 	if ok && s.moves() {
 		ok, err = s.placeVictims()
+		// The preemptor was placed while its victims paid for nothing. A move makes room on nodes, but none within a scaling limit.
+		ok = ok && s.Nodes.StillAllows(s.Gang, s.Pods)
 	}
 	s.hasRegrets = s.hasRegrets || !ok
 	return ok, err
