@@ -120,16 +120,17 @@ func (tu *Turns) holdersInTheWay(item *queue.Item, r *facts.Result) (holders []*
 			continue // An item that has to wait anyway gets these nodes when they are usable, and need not buy more.
 		}
 		isOpen := (mayTakeAny || onlyAwaitsAutoscaler(h)) && tu.canGiveWayTo(h, item) && !slices.Contains(holders, h)
-		if isOpen && tu.mayStopHolder(item, h) {
+		if isOpen && tu.mayStopHolder(item, r, h) {
 			holders = append(holders, h)
 		}
 	}
 	return holders
 }
 
-// mayStopHolder reports whether an item could stop a holder. If work has been stopped for the holder, what its team has got since then does
-// not count. That work is the borrower, and the victims would have stopped in vain if the holder gave way for it.
-func (tu *Turns) mayStopHolder(item *queue.Item, h *facts.Outcome) bool {
+// mayStopHolder reports whether an item with a result could stop a holder. If work has been stopped for the holder, the right has to be a
+// lasting one, or that work would have stopped in vain. What the holder's team has got since then is the borrower, and does not count. The
+// victims in the item's own queue do count, because they stay if the holder gives way.
+func (tu *Turns) mayStopHolder(item *queue.Item, r *facts.Result, h *facts.Outcome) bool {
 	defer tu.Journal.Rollback(tu.Journal.Checkpoint())
 	if team, _ := queue.Branches(tu.Queues.Of(h.Queue), tu.Queues.Of(item.Gang.Queue)); team != nil && !h.VictimsEvictedAt.IsZero() {
 		for _, q := range team.WithDescendants() {
@@ -137,6 +138,11 @@ func (tu *Turns) mayStopHolder(item *queue.Item, h *facts.Outcome) bool {
 				if g != h.Info && !g.NonPreemptible && g.Priority <= h.Priority {
 					tu.Queues.Use(g, tu.gainedSince(g, h.VictimsEvictedAt).Times(-1), snapshot.Resources{})
 				}
+			}
+		}
+		for _, v := range r.Victims {
+			if !r.Relocated && !v.IsUnused() && v.Gang.Queue == item.Gang.Queue {
+				tu.Queues.Use(v.Gang, v.Request, v.Request.Times(-1))
 			}
 		}
 	}
