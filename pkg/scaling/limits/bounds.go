@@ -202,7 +202,7 @@ func (c *Ceiling) AddExisting(s *Starts, a placement.Arrival, vacancies placemen
 	for n, pods := range vacancies {
 		a.Node = n
 		switch {
-		case isExempt || n.Group == "" || !s.IsLimited(a) || s.evictsOwnWork(a, anyWork):
+		case isExempt || n.Group == "" || !s.IsLimited(a) || s.evictsOwnWork(a, anyWork) || s.outranksOwnWork(a):
 			c.addVacancy(pods, func(*room) int64 { return 0 })
 		case s.refusesForGood(a):
 			continue

@@ -115,22 +115,28 @@ func (s *Starts) creditsOf(g *gang.Info, loss snapshot.Loss, pod *snapshot.Pod, 
 }
 
 // evictionCredit returns what this decision has saved a queue that pays for a pod, if the pod is moved or preempts work of its own queue.
-// Work that is only moved out of the pod's way has not been preempted, unless the pod outranks it.
+// A pod that could preempt such work may also start beside it at no cost, because stopping that work would save nothing.
 func (s *Starts) evictionCredit(a placement.Arrival, payer string) (credits []credit) {
-	add := func(group string) {
-		credits = append(credits, credit{amount{}.plus(s.used(payer).growth.seenFrom(a.Node.Group), -1), []string{group}})
-	}
+	saved := func() amount { return amount{}.plus(s.used(payer).growth.seenFrom(a.Node.Group), -1) }
 	if from := s.snapshot.Node(a.Pod.Node); from != nil && !s.isSuperseded(gangOf(s.snapshot, a.Pod)) {
-		add(from.Group)
+		credits = append(credits, credit{saved(), []string{from.Group}})
 	}
 	isPreempted := func(g *snapshot.Gang, p *snapshot.Pod) bool {
-		isMovedAside := a.Gang != nil && !a.Gang.OutranksInQueue(g) && s.nodes.NodeOf(p) != nil
-		return g.End == nil && !g.Deleted && !s.isSuperseded(g) && !isMovedAside
+		isOnlyMoved := a.Gang != nil && s.nodes.NodeOf(p) != nil
+		return s.goesOn(g) && !isOnlyMoved
 	}
-	if s.evictsOwnWork(a, isPreempted) {
-		add(a.Node.Group)
+	switch {
+	case s.evictsOwnWork(a, isPreempted):
+		credits = append(credits, credit{saved(), []string{a.Node.Group}})
+	case s.outranksOwnWork(a):
+		credits = append(credits, credit{smaller(saved(), amount{}), []string{a.Node.Group}})
 	}
 	return credits
+}
+
+// goesOn reports whether a gang would keep its nodes running if nobody stopped it.
+func (s *Starts) goesOn(g *snapshot.Gang) bool {
+	return g.End == nil && !g.Deleted && !s.isSuperseded(g)
 }
 
 // evictsOwnWork reports whether the decision evicts one of some pods of the same queue from a node for an arrival there.
@@ -142,6 +148,18 @@ func (s *Starts) evictsOwnWork(a placement.Arrival, counts func(*snapshot.Gang, 
 }
 
 func anyWork(*snapshot.Gang, *snapshot.Pod) bool { return true }
+
+// outranksOwnWork reports whether the node of an arrival is kept running by work of the same queue that the arriving gang could preempt.
+func (s *Starts) outranksOwnWork(a placement.Arrival) bool {
+	if a.Gang == nil || a.Gang.NeverPreempts {
+		return false
+	}
+	return slices.ContainsFunc(a.Node.Pods, func(p *snapshot.Pod) bool {
+		g := s.snapshot.Gang(p.Gang)
+		isOutranked := g != nil && g.Queue == a.Gang.Queue && !g.NonPreemptible && a.Gang.OutranksInQueue(g)
+		return isOutranked && !p.Terminating && s.goesOn(g) && !s.hasSuccessor(g)
+	})
+}
 
 // headCredit lets the head or the submitter of a running gang have a node without GPUs, or any place that costs nothing. The gang's GPUs
 // would otherwise be paid for in vain.

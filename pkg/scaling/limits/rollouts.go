@@ -38,6 +38,11 @@ func (s *Starts) isSuperseded(g *snapshot.Gang) bool {
 	})
 }
 
+// hasSuccessor reports whether a rollout is going to stop a running gang, and may therefore spend what the gang pays on another node.
+func (s *Starts) hasSuccessor(g *snapshot.Gang) bool {
+	return g.IsReplica() && slices.ContainsFunc(s.decision.Relatives(&gang.Info{Gang: g}), func(other *gang.Info) bool { return s.precedes(g, other) })
+}
+
 // withStopped adds the pods that will be stopped for a gang to the ones that its workload has lost.
 func (s *Starts) withStopped(g *gang.Info, loss snapshot.Loss) []snapshot.LostPod {
 	stopped, isKnown := s.stopped[g]
