@@ -53,7 +53,7 @@ func TestSectionsAreFollowed(t *testing.T) {
 // tested.
 func TestBlocksHaveLanguages(t *testing.T) {
 	// A page with console blocks has its own test that runs them.
-	known := []string{"sh", "text", "yaml", "hcl", "mermaid", "console"}
+	known := []string{"sh", "text", "yaml", "hcl", "mermaid", "console", "python"}
 	for _, p := range readPages(t) {
 		for _, b := range p.Blocks {
 			if !slices.Contains(known, b.Language) {

@@ -156,6 +156,57 @@ expect rayjob/older WaitingForQuota
 `))
 }
 
+// TestManualUrgentJob plays docs/admin/teams.md#start-a-job-at-once.
+func TestManualUrgentJob(t *testing.T) {
+	runScenario(t, manualStory("quota: 2, gpus: 2", `
+-- old --
+rayJobs: [{name: old, queue: nlp, workers: [{name: gpu, replicas: 1, min: 1, cpu: 2, gpus: 1}]}]
+-- young --
+rayJobs: [{name: young, queue: nlp, workers: [{name: gpu, replicas: 1, min: 1, cpu: 2, gpus: 1}]}]
+-- train --
+rayJobs: [{name: train, queue: nlp, workers: [{name: gpu, replicas: 1, min: 1, cpu: 2, gpus: 1}]}]
+-- events --
+submit-jobs
+create old
+pass 3h
+create young
+pass 1h
+create train
+pass 10m
+expect rayjob/train WaitingForQuota
+label rayjob/train ray.io/priority-class-name=build-preemptible
+pass 10m
+expect rayjob/train Running
+expect-evictions rayjob/old 0
+succeed rayjob/train
+pass 10m
+expect rayjob/young Running
+`))
+}
+
+// TestManualClusterUpgrade plays the steps for Auto Scaling groups in docs/admin/operations.md#upgrade-the-cluster.
+func TestManualClusterUpgrade(t *testing.T) {
+	runScenario(t, manualStory("quota: 4, gpus: 4", `
+-- train --
+rayJobs: [{name: train, queue: nlp, workers: [{name: gpu, replicas: 1, min: 1, cpu: 2, gpus: 1}]}]
+-- next --
+rayJobs: [{name: next, queue: nlp, workers: [{name: gpu, replicas: 1, min: 1, cpu: 2, gpus: 1}]}]
+-- events --
+submit-jobs
+create train
+pass 1h
+template g5 2
+cordon g5-01
+pass 2h
+expect-on train g5-01 1
+complete rayjob/train
+create next
+pass 15m
+expect-on next g5-02 1
+expect-nodes 2
+`))
+}
+
 // TestManualTraining applies the manifest of docs/use/training.md. The job must come back after more preemptions than it has retries.
 func TestManualTraining(t *testing.T) {
 	page, err := os.ReadFile("../../docs/use/training.md")
