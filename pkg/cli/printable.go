@@ -10,6 +10,9 @@ import (
 // or mixed with colors.
 func printable(text string) string { return terminal.Escape(text) }
 
+// printableName is like printable, but also keeps a name from starting a new line or column.
+func printableName(name string) string { return terminal.EscapeName(name) }
+
 // withColors lets a command write directly to the terminal, so that its colors and cursor movements are not escaped. The
 // command must pass all other text through printable, and hide the progress line before it writes.
 func withColors(cmd *cobra.Command) *cobra.Command {

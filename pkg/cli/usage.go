@@ -85,7 +85,7 @@ func printUsage(cmd *cobra.Command, answer json.RawMessage, output string) (err 
 	case "json":
 		return printRawJSON(out, answer)
 	case "csv":
-		err = writeUsageCSV(out, report)
+		err = report.WriteCSV(out)
 	case "trace":
 		err = report.WriteTrace(out)
 	default:

@@ -12,19 +12,6 @@ import (
 	"github.com/capmgr/capmgr/pkg/ledger"
 )
 
-func TestNamesStayTextInSpreadsheets(t *testing.T) {
-	for name, want := range map[string]string{
-		"vision": "vision", "marketing-1": "marketing-1", "(other)": "(other)", "": "",
-		"=1+1": "'=1+1", "+1": "'+1", "-1": "'-1", "@a": "'@a", "\t=1": `'\t=1`, "\r=1": `'\r=1`, "a;=1": `a\x3b=1`,
-		"007": "'007", "1e5": "'1e5", "(5)": "'(5)", "true": "'true", "mar-1": "'mar-1", "sept2": "'sept2",
-		" =1": "' =1", //nolint:gocritic // Spreadsheets skip the space before a formula.
-	} {
-		if got := csvText(name); got != want {
-			t.Errorf("%q: got %q, want %q", name, got, want)
-		}
-	}
-}
-
 func TestUsageOutput(t *testing.T) {
 	amounts := usage.Amounts{Amount: usage.Amount{GPUHours: 2, Cost: 3_000_000}, Estimated: usage.Amount{Cost: 1_000_000}}
 	amounts.Reclaimable = usage.Amount{GPUHours: 0.5, Cost: 750_000}
@@ -93,7 +80,7 @@ func TestUnknownUsageIsNotZero(t *testing.T) {
 	if strings.Contains(table.String(), "$") {
 		t.Errorf("the table has a cost:\n%s", &table)
 	}
-	if err := writeUsageCSV(&sheet, report); err != nil {
+	if err := report.WriteCSV(&sheet); err != nil {
 		t.Fatal(err)
 	}
 	header, row, _ := strings.Cut(sheet.String(), "\n")
@@ -109,7 +96,7 @@ func TestUsageByUser(t *testing.T) {
 	if text := table.String(); !strings.Contains(text, " USER ") || !strings.Contains(text, " 100200300 ") || !strings.Contains(text, "(none)") {
 		t.Errorf("got the table\n%s", text)
 	}
-	if err := writeUsageCSV(&sheet, report); err != nil {
+	if err := report.WriteCSV(&sheet); err != nil {
 		t.Fatal(err)
 	}
 	if text := sheet.String(); !strings.HasPrefix(text, "from,to,user,gpu_hours,") || !strings.Contains(text, "\n,,'100200300,") {

@@ -134,9 +134,3 @@ func historyCells(row *usage.Row) table.Row {
 	}
 	return table.Row{duration(h.WaitSeconds), duration(h.RuntimeSeconds), h.Restarts, ended}
 }
-
-// printableName is like printable, but also keeps a name from starting a new line or column. The name of a workload may come
-// from an owner reference, in which the API server allows any text.
-func printableName(name string) string { return nameEscapes.Replace(printable(name)) }
-
-var nameEscapes = strings.NewReplacer("\n", `\n`, "\t", `\t`, ";", `\x3b`)

@@ -26,3 +26,9 @@ func Escape(text string) string {
 	}
 	return out.String()
 }
+
+// EscapeName is like Escape, but also keeps a name from starting a new line or column. The name of a workload may come from an owner
+// reference, in which the API server allows any text.
+func EscapeName(name string) string { return nameEscapes.Replace(Escape(name)) }
+
+var nameEscapes = strings.NewReplacer("\n", `\n`, "\t", `\t`, ";", `\x3b`)
