@@ -2,7 +2,7 @@ package usage
 
 import "github.com/capmgr/capmgr/pkg/model/snapshot"
 
-// BudgetsPath is where the manager serves the result of Month.Budgets.
+// BudgetsPath is where the manager serves the result of Statement.Budgets.
 const BudgetsPath = "/ui/budgets.json"
 
 // Budget compares what a queue and its descendants have spent in this month with their monthly budget.
@@ -16,7 +16,7 @@ type Budget struct {
 }
 
 // Budgets returns the budgets that the viewer may see.
-func (m *Month) Budgets() []Budget {
+func (m *Statement) Budgets() []Budget {
 	budgets := []Budget{}
 	add := func(queue string, s Spending) {
 		if s.Budget != nil {

@@ -45,8 +45,8 @@ func (s *sentences) addReclaimable(total Amounts) {
 	if total.Reclaimable.Cost > 0 {
 		freed += ", worth " + overview.Hourly(total.Reclaimable.Cost)
 	}
-	s.addIf(total.Reclaimable != Amount{}, "The idle policy Reclaim would have freed %s.", freed)
-	s.addIf(total.ReclaimableIsUpperBound, "That is an upper bound, because Ray could not be asked whether it had work.")
+	s.addIf(total.Reclaimable != Amount{}, "Taking idle GPUs back, as the idle policy Reclaim does, would have freed %s.", freed)
+	s.addIf(total.ReclaimableIsUpperBound, "That is an upper bound, because some of these workloads may have been busy without using their GPUs.")
 }
 
 func (s *sentences) addSpot(spot *Spot) {

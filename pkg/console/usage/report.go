@@ -107,13 +107,19 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 	var total ledger.Usage
 	for _, row := range rows {
 		total = total.Add(row.Usage)
-		out.Rows = append(out.Rows, Row{
-			Queue: row.Queue, Namespace: row.Namespace, User: row.User, Kind: row.Workload.Kind, Name: row.Workload.Name,
-			Amounts: AmountsOf(row.Usage), Runs: runs[rowKey{Account: row.Account, workload: row.Workload}], Date: row.Date,
-		})
+		withRuns := rowOf(row)
+		withRuns.Runs = runs[rowKey{Account: row.Account, workload: row.Workload}]
+		out.Rows = append(out.Rows, withRuns)
 	}
 	out.Total = AmountsOf(total)
 	return out, nil
+}
+
+func rowOf(r ledger.Row) Row {
+	return Row{
+		Queue: r.Queue, Namespace: r.Namespace, User: r.User, Kind: r.Workload.Kind, Name: r.Workload.Name,
+		Amounts: AmountsOf(r.Usage), Date: r.Date,
+	}
 }
 
 // setPeriod sets the part of a query's period that the ledger covers, and says what has expired.

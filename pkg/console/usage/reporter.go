@@ -25,7 +25,7 @@ type decoded struct {
 	monthRows     []ledger.Row // These are by workload.
 	monthAccounts []ledger.Account
 	// monthViews are shared by all viewers who see the same. See scope.key.
-	monthViews map[string]*Month
+	monthViews map[string]*Statement
 }
 
 // decode returns what is kept of a ledger. The caller holds mu.
@@ -33,7 +33,7 @@ func (r *Reporter) decode(l *ledger.Ledger) *decoded {
 	if r.decoded != nil && r.decoded.Ledger == l {
 		return r.decoded
 	}
-	d := &decoded{Ledger: l, month: l.Month(), monthViews: map[string]*Month{}}
+	d := &decoded{Ledger: l, month: l.Month(), monthViews: map[string]*Statement{}}
 	for _, row := range l.Rows(ledger.Query{}, ledger.ByNamespace) {
 		if row.Namespace != "" && row.Namespace != ledger.Other {
 			d.namespaces = append(d.namespaces, row.Namespace)

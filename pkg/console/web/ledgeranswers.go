@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/ledger"
-	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // ledgerAnswers caches the results of queries to the latest ledger. Each query decodes stored days, which is too slow to repeat
@@ -15,8 +14,6 @@ type ledgerAnswers struct {
 	ledger    *ledger.Ledger
 	byQueue   map[string][]ledger.Point
 	workloads func() []ledger.Workload
-	// byNamespace covers the current month.
-	byNamespace func() []ledger.Row
 }
 
 // finishedPeriod is how long finished workloads are listed.
@@ -28,10 +25,6 @@ func (a *ledgerAnswers) use(l *ledger.Ledger) {
 		return
 	}
 	a.ledger, a.byQueue = l, map[string][]ledger.Point{}
-	a.byNamespace = sync.OnceValue(func() []ledger.Row {
-		start, _ := snapshot.MonthOf(l.AsOf)
-		return l.Rows(ledger.Query{From: start}, ledger.ByNamespace)
-	})
 	a.workloads = sync.OnceValue(func() []ledger.Workload { return l.Workloads(ledger.Query{From: l.AsOf.Add(-finishedPeriod)}) })
 }
 
@@ -53,12 +46,4 @@ func (a *ledgerAnswers) recent(l *ledger.Ledger) []ledger.Workload {
 	defer a.mu.Unlock()
 	a.use(l)
 	return a.workloads()
-}
-
-// namespaces returns what each namespace has spent in the current month, the most first. The caller must not modify the result.
-func (a *ledgerAnswers) namespaces(l *ledger.Ledger) []ledger.Row {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.use(l)
-	return a.byNamespace()
 }

@@ -38,7 +38,7 @@ func (v overviewView) parts(f frame) []part {
 		{"problems", v.problems(f)},
 		{"waiting", v.waiting(f)},
 		{"over-time", chart.half()},
-		{"teams", v.spending.teams(topTeams(v.spending.Month), moreLink("/ui/spending/", "All spending"), false).half()},
+		{"teams", v.spending.teams(topTeams(v.spending.Statement), moreLink("/ui/spending/", "All spending"), false).half()},
 		{"queues", section("h-queues", len(v.Queues) > 0, heading("h-queues", "GPUs by queue", moreLink("/ui/queues/", "All queues")),
 			queueTable{queues: v.Queues, places: placesOf(v.Queues)}.node()).half()},
 		{"activity", section("h-activity", len(v.Activity) > 0,
@@ -49,7 +49,7 @@ func (v overviewView) parts(f frame) []part {
 
 // topTeams shortens a tree of teams until it fits beside the chart. It drops the lowest levels first, and then the cheapest
 // teams. Cost without a queue is listed only if it is at least 1% of the total.
-func topTeams(m *usage.Month) []usage.Team {
+func topTeams(m *usage.Statement) []usage.Team {
 	const room = 8
 	teams := slices.DeleteFunc(slices.Clone(m.Teams), func(t usage.Team) bool {
 		return t.Queue == "" && t.Total().Cost < m.Total.Total().Cost/100

@@ -61,7 +61,8 @@ func (s *Server) servePage(w http.ResponseWriter, r *http.Request, p page) {
 		return
 	default:
 		f.Path = strings.TrimPrefix(r.URL.RequestURI(), "/ui/")
-		_, f.IsStatic = f.Page.(periodView)
+		spending, _ := f.Page.(spendingView)
+		f.IsStatic = spending.period != ""
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.WriteHeader(status)

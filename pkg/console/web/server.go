@@ -199,6 +199,7 @@ func (s *Server) Handler() http.Handler {
 	mux.HandleFunc("GET /ui/overview.json", s.serveJSON)
 	mux.HandleFunc("GET "+usage.Path, s.serveUsage)
 	mux.HandleFunc("GET "+usage.BudgetsPath, s.serveBudgets)
+	mux.HandleFunc("GET /ui/spending/{file}", s.serveSheet)
 	mux.HandleFunc("GET /ui/statuses/{namespace}/{kind}/{name}", s.serveStatus)
 	if s.Try != nil {
 		s.trials = make(chan struct{}, 1)

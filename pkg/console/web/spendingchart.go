@@ -54,7 +54,7 @@ func (v spendingView) chartOfQueue(name, color string) element {
 
 // chartByTeam returns a chart with a layer for each top-level queue that has its own color, and one layer for all other cost.
 func (v spendingView) chartByTeam() element {
-	if !v.seesAll {
+	if !v.seesAll || v.period != "" { // Each layer decodes the period again, which is cached only for the current month.
 		return section("h-by-team", false)
 	}
 	var layers []layer
@@ -84,7 +84,7 @@ func (v spendingView) stacked(id, subject string, layers ...layer) element {
 	if len(layers) == 0 || len(v.Series) == 0 {
 		return section(id, false)
 	}
-	// The axis covers the whole month for daily bars, and at least one day for hourly bars, so that the first few bars are not oversized.
+	// The axis covers the whole period for daily bars, and at least one day for hourly bars, so that the first few bars are not oversized.
 	const minHours, ticks = 24, 4
 	unit, format, first, slots := "Daily", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day)
 	if v.Step < ledger.Day {

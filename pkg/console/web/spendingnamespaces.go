@@ -1,8 +1,6 @@
 package web
 
 import (
-	"slices"
-
 	g "maragu.dev/gomponents"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
@@ -16,24 +14,15 @@ const fewNamespaces = 10
 // namespaces lists what each of the viewer's namespaces has spent. This is the only breakdown in a cluster that does not use queues yet.
 func (v spendingView) namespaces() element {
 	type row = ledger.Row
-	if v.ledger == nil {
-		return section("h-namespaces", false)
-	}
-	rows := slices.DeleteFunc(slices.Clone(v.answers.namespaces(v.ledger)), func(r row) bool {
-		if r.Namespace == "" {
-			return !v.viewer.Nodes
-		}
-		return !v.viewer.Namespaces(r.Namespace)
-	})
-	var more g.Node
+	rows, showAll := v.Namespaces, ""
 	if len(rows) > fewNamespaces && !v.showsAll {
-		rows, more = rows[:fewNamespaces], moreLink("/ui/spending/?all", "Show all namespaces")
+		rows, showAll = rows[:fewNamespaces], "Show all namespaces"
 	}
 	scale := int64(1)
 	for _, r := range rows {
 		scale = max(scale, int64(r.Usage.Total().Cost))
 	}
-	return section("h-namespaces", len(rows) > 0, heading("h-namespaces", "Spending by namespace", more),
+	return section("h-namespaces", len(rows) > 0, heading("h-namespaces", "Spending by namespace", v.links(usage.NamespaceSheet, showAll)),
 		table("", rows,
 			column[row]{"Namespace", "name", func(r row) g.Node {
 				if r.Namespace == "" {

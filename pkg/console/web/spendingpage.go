@@ -17,51 +17,61 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// spendingView shows the current month. Its Month is empty until the manager has read the ledger.
+// spendingView shows the spending in a period. Its Statement is empty until the manager has read the ledger.
 type spendingView struct {
-	*usage.Month
+	*usage.Statement
+
+	// period is empty for the current month. The page of any other period does not update itself, because it has to decode the ledger.
+	period string
 
 	ledger  *ledger.Ledger
 	answers *ledgerAnswers
-	// snapshot is used to tell which workloads still exist and can be linked to.
-	snapshot *snapshot.Snapshot
 	// queues are the queues that the viewer may see, and seesAll is true if they may see the cost of all of them.
 	queues  []overview.Queue
 	seesAll bool
-	viewer  overview.Viewer
 	// showsAll is true if the viewer has asked for all rows of long tables.
 	showsAll bool
 	// observesOnly is true if queues have no pages to link to.
 	observesOnly bool
 }
 
+// spendingFor returns the spending in the current month.
 func (s *Server) spendingFor(r *http.Request, in overview.Input, o *overview.Overview) (spendingView, error) {
-	l, v, err := s.ledgerFor(r, o)
+	month, err := s.spendingIn("", r, in, o)
 	if errors.Is(err, errNoLedger) { // The page updates itself as soon as there is a ledger.
-		return spendingView{Month: &usage.Month{}}, nil
+		return spendingView{Statement: &usage.Statement{}}, nil
 	}
+	return month, err
+}
+
+func (s *Server) spendingIn(period string, r *http.Request, in overview.Input, o *overview.Overview) (spendingView, error) {
+	l, viewer, err := s.ledgerFor(r, o)
 	if err != nil {
 		return spendingView{}, err
 	}
-	month := spendingView{
-		Month: s.reporter.Month(l, in, v), ledger: l, answers: &s.answers, snapshot: in.Snapshot,
-		queues: o.QueuesFor(v), seesAll: v.Nodes && v.Queues, viewer: v, showsAll: r.URL.Query().Has("all"),
-		observesOnly: s.ObservesOnly,
+	v := spendingView{
+		period: period, ledger: l, answers: &s.answers, queues: o.QueuesFor(viewer), seesAll: viewer.Nodes && viewer.Queues,
+		showsAll: r.URL.Query().Has("all"), observesOnly: s.ObservesOnly,
+	}
+	if period == "" {
+		v.Statement = s.reporter.Month(l, in, viewer)
+	} else if v.Statement, err = s.reporter.Past(l, in, viewer, period); err != nil {
+		return spendingView{}, fmt.Errorf("%w: %w", ErrInvalid, err)
 	}
 	if s.ObservesOnly { // A label is enough to name a team here, and each team should get its color.
-		month.queues = slices.Clone(month.queues)
-		for _, t := range month.Teams {
+		v.queues = slices.Clone(v.queues)
+		for _, t := range v.Teams {
 			if t.Queue != "" && in.Snapshot.Queue(t.Queue) == nil {
-				month.queues = append(month.queues, overview.Queue{Name: t.Queue})
+				v.queues = append(v.queues, overview.Queue{Name: t.Queue})
 			}
 		}
 	}
-	return month, nil
+	return v, nil
 }
 
 func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
-	if period := r.URL.Query().Get("period"); period != "" {
-		return s.viewPeriod(r, in, o, period)
+	if period := periodOf(r); period != "" {
+		return s.spendingIn(period, r, in, o)
 	}
 	return s.spendingFor(r, in, o)
 }
@@ -69,20 +79,26 @@ func (s *Server) viewSpending(r *http.Request, _ overview.Viewer, in overview.In
 func (v spendingView) title() string { return "Spending" }
 
 func (v spendingView) parts(frame) []part {
-	shown := mainTeams(v.Teams)
-	if v.showsAll {
-		shown = v.Teams
+	if v.isUnrecorded() {
+		return []part{{"spending", v.summary()}}
+	}
+	shown, showAll := v.Teams, ""
+	if main := mainTeams(v.Teams); len(main) < len(shown) && !v.showsAll {
+		shown, showAll = main, "Show all queues"
 	}
 	return []part{
 		{"spending", v.summary()},
 		{"spending-by-team", v.chartByTeam().half()},
 		{"spending-chart", v.chartOfWaste().half()},
-		{"spending-teams", v.teams(shown, g.If(len(shown) < len(v.Teams), moreLink("/ui/spending/?all", "Show all queues")), true)},
+		{"spending-teams", v.teams(shown, v.links(usage.QueueSheet, showAll), true)},
 		{"spending-namespaces", v.namespaces()},
-		{"spending-wasters", v.wasters().half()},
-		{"spending-categories", v.categories().half()},
+		{"spending-wasters", v.wasters()},
+		{"spending-categories", v.categories()},
 	}
 }
+
+// isUnrecorded reports whether a past period has ended before the ledger began.
+func (v spendingView) isUnrecorded() bool { return v.period != "" && !v.From.Before(v.To) }
 
 // spent prints the cost of some usage, with a tilde if a part of it is an estimate.
 func spent(u ledger.Usage) g.Node {
@@ -107,6 +123,7 @@ func wastedPercent(u ledger.Usage) string {
 	return percentOf(u.Wasted(), u.Total())
 }
 
+// exceedsBudget reports whether the whole month costs more than its budget. The forecast of a past month is what it has cost.
 func exceedsBudget(s usage.Spending) bool { return s.Budget != nil && s.Forecast > *s.Budget }
 
 func forecastOf(s usage.Spending) g.Node {
@@ -123,10 +140,16 @@ func budgetOf(s usage.Spending) g.Node {
 	return g.Text(overview.Sum(*s.Budget))
 }
 
-// spentFigure shows what has been spent in this month.
+// spentFigure shows what has been spent in the period.
 func (v spendingView) spentFigure(s usage.Spending, hint string) g.Node {
-	return g.If(!v.Start.IsZero(), figure("Spent in "+v.Start.Month().String(), spent(s.Usage), hint))
+	name := "Spent"
+	if v.isMonth() {
+		name += " in " + v.Start.Month().String()
+	}
+	return g.If(!v.Start.IsZero(), figure(name, spent(s.Usage), hint))
 }
+
+func (v spendingView) isMonth() bool { return !v.BudgetsAsOf.IsZero() }
 
 func (v spendingView) forecastFigure(s usage.Spending) g.Node {
 	hint := "for the whole month"
@@ -150,6 +173,16 @@ func (v spendingView) summary() element {
 	if v.Start.IsZero() {
 		return banner("Spending", append(about, para("quiet", g.Text("capmgr has not read its ledger yet."))))
 	}
+	if v.isUnrecorded() {
+		return banner("Spending", append(about, v.periodTabs(), para("quiet", g.Text("Nothing is recorded for this period."))))
+	}
+	summary := banner("Spending", append(about, v.periodTabs(), v.budgetRemarks()), v.figures()...)
+	summary.children = append(summary.children, v.notes())
+	return summary
+}
+
+// budgetRemarks says which budgets are exceeded, and that those of a past month are not known.
+func (v spendingView) budgetRemarks() g.Node {
 	var over []string
 	if exceedsBudget(v.Total) {
 		over = append(over, "the cluster")
@@ -163,16 +196,28 @@ func (v spendingView) summary() element {
 	if len(over) > maxNamed {
 		over = append(over[:maxNamed], fmt.Sprint("and ", len(over)-maxNamed, " more"))
 	}
-	about = append(about, g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+"."))))
-	summary := banner("Spending", append(about, periodTabs("")), v.figures()...)
-	summary.children = append(summary.children, v.notes())
-	return summary
+	if v.HasForecast {
+		return g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+".")))
+	}
+	month := v.Start.Month().String()
+	return g.Group{
+		g.If(len(over) > 0, para("bad", g.Text("The spending in "+month+" exceeds today's budget of "+strings.Join(over, ", ")+"."))),
+		g.If(v.isMonth(), para("quiet", g.Text(month+" is compared with today's budgets, because capmgr does not keep earlier ones."))),
+	}
 }
 
 func (v spendingView) figures() []g.Node {
+	const layout = "January 2, 15:04"
+	period := "so far"
+	if !v.HasForecast {
+		period = v.From.UTC().Format(layout) + " to " + v.To.UTC().Format(layout) + " UTC"
+	}
 	all := []g.Node{
-		v.spentFigure(v.Total, "so far"), v.forecastFigure(v.Total), v.wasteFigure(),
-		figure("GPU-hours", g.Text(overview.Thousands(v.Total.Total().GPUHours())), "in this month"),
+		v.spentFigure(v.Total, period),
+		g.If(v.HasForecast, v.forecastFigure(v.Total)),
+		g.If(!v.HasForecast && v.Total.Budget != nil, figure("Today's budget", budgetOf(v.Total), "of the cluster")),
+		v.wasteFigure(),
+		figure("GPU-hours", g.Text(overview.Thousands(v.Total.Total().GPUHours())), ""),
 	}
 	total := usage.AmountsOf(v.Total.Usage)
 	if u := total.Utilization; u != nil {
@@ -233,8 +278,16 @@ func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) el
 		}},
 		{"", "gauge wide", func(t team) g.Node { return spendingBar(t.Spending, scale, places[t.Queue]) }},
 		{"Spent", "num", func(t team) g.Node { return spent(t.Usage) }},
-		{"Forecast", "num", func(t team) g.Node { return forecastOf(t.Spending) }},
-		{"Budget", "num", func(t team) g.Node { return budgetOf(t.Spending) }},
+	}
+	budget := func(t team) g.Node { return budgetOf(t.Spending) }
+	switch {
+	case v.HasForecast:
+		columns = append(columns, column[team]{"Forecast", "num", func(t team) g.Node { return forecastOf(t.Spending) }},
+			column[team]{"Budget", "num", budget})
+	case v.isMonth():
+		columns = append(columns, column[team]{"Today's budget", "num", budget})
+	default:
+		columns = append(columns, textColumn("GPU-hours", "num", func(t team) string { return overview.Thousands(t.Total().GPUHours()) }))
 	}
 	if isDetailed {
 		columns = append(columns, textColumn("Wasted", "num wide", func(t team) string { return wastedPercent(t.Usage) }))
@@ -243,8 +296,9 @@ func (v spendingView) teams(shown []usage.Team, more g.Node, isDetailed bool) el
 		columns = append(columns, textColumn("Utilization", "num wide", func(t team) string { return usage.AmountsOf(t.Usage).Utilization.String() }))
 	}
 	return section("h-teams", len(shown) > 0, heading("h-teams", "Spending by team", more), table("", shown, columns...),
-		para("legend wide", legendKey("solid", "spent"), legendKey("pale", "forecast"), legendKey("tick", "monthly budget")),
-		g.If(isDetailed, para("after small quiet", g.Text("The forecast assumes that the average of the last week continues."))))
+		g.If(v.isMonth(), para("legend wide",
+			legendKey("solid", "spent"), g.If(v.HasForecast, legendKey("pale", "forecast")), legendKey("tick", "monthly budget"))),
+		g.If(isDetailed && v.HasForecast, para("after small quiet", g.Text("The forecast assumes that the average of the last week continues."))))
 }
 
 // spendingBar draws spending, forecast and budget. The full width stands for scale.
@@ -282,14 +336,15 @@ func (v spendingView) wasters() element {
 	name := func(r row) g.Node {
 		w := r.Workload
 		text := g.Text(w.Name)
-		if v.snapshot.Gang(w.GangID()) != nil {
+		if !v.observesOnly {
 			text = h.A(h.Href(pathOf("workloads", w.Namespace, strings.ToLower(w.Kind), w.Name)), text)
 		}
 		return g.Group{span("quiet wide", g.Text(w.Namespace+"/")), text}
 	}
-	return section("h-wasters", len(v.Wasters) > 0, heading("h-wasters", "Most wasteful workloads"),
+	return section("h-wasters", len(v.Wasters) > 0, heading("h-wasters", "Most wasteful workloads", v.links(usage.WasterSheet, "")),
 		table("", v.Wasters,
 			column[row]{"Workload", "name", name},
+			textColumn("Queue", "wide", func(r row) string { return r.Queue }),
 			column[row]{"Main cause", "", func(r row) g.Node { return quiet(categoryTexts[mainWaste(r.Usage)]) }},
 			column[row]{"Wasted", "num", func(r row) g.Node {
 				if usage.AmountsOf(r.Usage).IsCostUnknown() {

@@ -14,28 +14,37 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// Month is what a viewer may see of the spending in the current calendar month.
-type Month struct {
-	Start, End time.Time
-	Total      Spending
+// Statement is what a viewer may see of the spending in a period.
+type Statement struct {
+	// Start and End are the period, and From and To are the part of it that the ledger covers.
+	Start, End, From, To time.Time
+	// BudgetsAsOf is when the budgets were read. The ledger keeps none, so even a past month gets the present ones. It is zero for a
+	// period that is no calendar month, and therefore has no budgets.
+	BudgetsAsOf time.Time
+	// HasForecast is true for the current month.
+	HasForecast bool
+
+	Total Spending
 	// Teams has each parent before its children, and the costliest siblings first.
 	Teams []Team
-	// Series has a point for each Step since the start of the month or of the ledger.
+	// Series has a point for each Step that the ledger covers.
 	Series []ledger.Point
 	Step   time.Duration
 	// Wasters are the workloads that have wasted most.
 	Wasters []ledger.Row
+	// Namespaces has the viewer's namespaces, the costliest first.
+	Namespaces []ledger.Row
 	Caveats
 
 	byPlace []ledger.Row
 }
 
-// Notes returns the sentences that go with the month, given how much of its total is an estimate.
-func (m *Month) Notes(estimated snapshot.Dollars) []string {
+// Notes returns the sentences that go with the statement, given how much of its total is an estimate.
+func (m *Statement) Notes(estimated snapshot.Dollars) []string {
 	return m.notes(estimated, AmountsOf(m.Total.Usage))
 }
 
-// Spending compares the cost of a month with its budget.
+// Spending compares a cost with its monthly budget.
 type Spending struct {
 	ledger.Usage
 	// Forecast is the expected cost of the whole month.
@@ -48,7 +57,9 @@ type Spending struct {
 type Team struct {
 	// Queue is empty for the cost that has no queue.
 	Queue string
-	Depth int
+	// Parent is empty if Depth is 0.
+	Parent string
+	Depth  int
 	// HasPage is true if the queue exists, and the viewer may open its page.
 	HasPage bool
 	Spending
@@ -61,40 +72,75 @@ const (
 )
 
 // Month returns the spending in the current month.
-func (r *Reporter) Month(l *ledger.Ledger, in overview.Input, v overview.Viewer) *Month {
+func (r *Reporter) Month(l *ledger.Ledger, in overview.Input, v overview.Viewer) *Statement {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	d := r.decode(l)
 	s := scopeOf(v, in, d.monthAccounts)
 	key := s.key(d.monthAccounts)
 	if d.monthViews[key] == nil {
-		d.monthViews[key] = d.monthFor(s)
+		d.monthViews[key] = statementOf(l, s, d.month.Start, d.month.End, d.monthRows)
 	}
 	// Queues and budgets may change between two ledgers, so the teams are not kept.
 	m := *d.monthViews[key]
-	m.Caveats = caveatsOf(l, v)
+	m.Caveats, m.From, m.To = caveatsOf(l, v), latest(m.Start, l.Since), l.AsOf
+	m.BudgetsAsOf, m.HasForecast = in.Snapshot.Now, true
 	m.addTeams(s, in, d.month)
-	m.byPlace = nil // It has ancestors that the viewer may not see.
 	return &m
+}
+
+// LastMonth is the period of Past that stands for the previous calendar month.
+const LastMonth = "last-month"
+
+// Past returns the spending in LastMonth, or since a time that is written like Request.Since. An error means that the period is invalid.
+func (r *Reporter) Past(l *ledger.Ledger, in overview.Input, v overview.Viewer, period string) (*Statement, error) {
+	request := Request{By: ledger.ByWorkload, Since: period}
+	if period == LastMonth {
+		start, _ := snapshot.MonthOf(in.Now)
+		request.Since, request.Until = start.AddDate(0, -1, 0).Format(time.DateOnly), start.Format(time.DateOnly)
+	}
+	q, err := request.query(in.Now)
+	if err != nil {
+		return nil, fmt.Errorf("period must be %s, or a duration such as 7d", LastMonth)
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	s := scopeOf(v, in, r.decode(l).monthAccounts)
+	covered := Report{By: request.By, Caveats: caveatsOf(l, v)}
+	covered.setPeriod(l, q)
+	q.From, q.SplitsAncestors = latest(q.From, covered.ExpiredBefore), true
+
+	m := statementOf(l, s, q.From, cmp.Or(q.To, in.Now.Truncate(ledger.Day).Add(ledger.Day)), l.Rows(q, ledger.ByWorkload))
+	m.Caveats, m.From, m.To = covered.Caveats, covered.From, covered.To
+	if period == LastMonth {
+		m.BudgetsAsOf = in.Snapshot.Now
+	}
+	m.addTeams(s, in, ledger.Month{})
+	return m, nil
 }
 
 // key is equal for scopes that show the same of some accounts.
 func (s scope) key(accounts []ledger.Account) string {
 	var key strings.Builder
+	fmt.Fprint(&key, s.Nodes)
 	for _, a := range accounts {
 		fmt.Fprint(&key, s.includes(a), s.seesNamespace(a.Namespace), s.masked(a).Queue == a.Queue, ",")
 	}
 	return key.String()
 }
 
-func (d *decoded) monthFor(s scope) *Month {
-	m := &Month{Start: d.month.Start, End: d.month.End, Step: ledger.Day, byPlace: s.group(d.monthRows, byPlace)}
-	if d.AsOf.Sub(latest(m.Start, d.Since)) <= hourlyUpTo {
+// statementOf returns the parts of a statement that depend only on the ledger, given the rows of its period by workload.
+func statementOf(l *ledger.Ledger, s scope, start, end time.Time, rows []ledger.Row) *Statement {
+	m := &Statement{Start: start, End: end, Step: ledger.Day, byPlace: s.group(rows, byPlace)}
+	if earliest(end, l.AsOf).Sub(latest(start, l.Since)) <= hourlyUpTo {
 		m.Step = time.Hour
 	}
-	m.Series = d.Series(ledger.Query{From: m.Start, Includes: s.includes}, m.Step)
+	m.Series = l.Series(ledger.Query{From: start, To: end, Includes: s.includes}, m.Step)
+	m.Namespaces = slices.DeleteFunc(s.group(rows, ledger.ByNamespace), func(r ledger.Row) bool {
+		return r.Namespace == Hidden || r.Namespace == "" && !s.Nodes
+	})
 
-	wasters := slices.DeleteFunc(s.group(d.monthRows, ledger.ByWorkload), func(r ledger.Row) bool {
+	wasters := slices.DeleteFunc(s.group(rows, ledger.ByWorkload), func(r ledger.Row) bool {
 		return r.Workload.Name == "" || r.Usage.Wasted() == ledger.Amount{}
 	})
 	slices.SortStableFunc(wasters, mostWastedFirst)
@@ -102,8 +148,8 @@ func (d *decoded) monthFor(s scope) *Month {
 	return m
 }
 
-// addTeams sets Teams and Total.
-func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
+// addTeams sets Teams and Total. month is empty for a statement without a forecast.
+func (m *Statement) addTeams(s scope, in overview.Input, month ledger.Month) {
 	isTree := s.Nodes && s.Queues
 	teams, parents := map[string]Spending{}, map[string]string{}
 	if isTree {
@@ -127,12 +173,14 @@ func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
 			add(pathOf(s.masked(ledger.Account{Queue: queue}).Queue, parents), ledger.Usage{}, forecast-month.ToDate[queue])
 		}
 	}
+	hasBudgets := !m.BudgetsAsOf.IsZero()
+	showsBudget := func(queue string) bool { return hasBudgets && (isTree || s.ownQueues[queue]) }
 	for _, q := range in.Plan.Queues {
-		if q.Budget != nil && (isTree || s.ownQueues[q.Name]) {
+		if q.Budget != nil && showsBudget(q.Name) {
 			add(pathOf(q.Name, parents), ledger.Usage{}, 0) // A queue with a budget is listed even if it has spent nothing.
 		}
 	}
-	if s.Nodes {
+	if s.Nodes && hasBudgets {
 		m.Total.Budget = allowed(in.Plan.Budget)
 	}
 
@@ -144,12 +192,16 @@ func (m *Month) addTeams(s scope, in overview.Input, month ledger.Month) {
 		})
 	}) {
 		t := Team{Queue: name, Depth: len(paths[name]) - 1, Spending: teams[name]}
+		if t.Depth > 0 {
+			t.Parent = paths[name][t.Depth-1]
+		}
 		t.HasPage = in.Snapshot.Queue(name) != nil && (s.Queues || open[name])
-		if q := in.Plan.Queue(name); q != nil && (isTree || s.ownQueues[name]) {
+		if q := in.Plan.Queue(name); q != nil && showsBudget(name) {
 			t.Budget = allowed(q.Budget)
 		}
 		m.Teams = append(m.Teams, t)
 	}
+	m.byPlace = nil // It has ancestors that the viewer may not see.
 }
 
 // parentsOf returns the parent of each queue. A deleted queue stays where it has spent most.
