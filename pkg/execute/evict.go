@@ -87,7 +87,7 @@ func RecordEvictions(c *state.Cache, now time.Time, steps ...plan.Evict) map[sna
 			c.ForgetRelocations(s.Gang.GangID())
 		}
 		c.AssumeEvictionRequested(uids)
-		if s.LowersMinimum && !s.Whole {
+		if s.LowersMinimum && !s.Whole && !s.Relocates { // Workers that move stay in the minimum, so that they return together.
 			c.RecordTakenWorkers(s.Gang.GangID())
 		}
 		if s.Beneficiary.UID == "" {

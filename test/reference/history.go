@@ -140,7 +140,7 @@ func (h *history) notePlan(p *plan.Plan) {
 		switch step := step.(type) {
 		case plan.Evict:
 			h.hasLostPods[step.Gang.String()] = true
-			if step.LowersMinimum {
+			if step.LowersMinimum && !step.Relocates {
 				h.goesOn[step.Gang.String()] = step.Pods[0].UID
 			}
 		case plan.Bind:

@@ -111,7 +111,7 @@ type Evict struct {
 
 	// Whole is true if the gang stops. Otherwise, it continues with fewer pods.
 	Whole bool `json:"whole"`
-	// LowersMinimum is true if the gang continues although some of the pods belong to its minimum.
+	// LowersMinimum is true if the gang continues although some of the pods belong to its minimum. Pods that move stay a part of it.
 	LowersMinimum bool `json:"lowersMinimum,omitempty"`
 
 	// Relocates is true if the pods fit elsewhere, and that capacity is kept for them.

@@ -14,15 +14,20 @@ import (
 // KeepHeads replaces the whole gangs among some evicted victims with their workers, wherever that is enough. needed returns the victims
 // that the preemptor cannot do without and takes back the others. It returns nil if all of them together are not enough.
 func (c Cluster) KeepHeads(victims []*Victim, needed func([]*Victim) []*Victim) []*Victim {
+	return c.reduce(victims, false, needed)
+}
+
+// reduce is KeepHeads for victims that may also be moved. Workers that move strand no head, because they are back at once.
+func (c Cluster) reduce(victims []*Victim, moves bool, needed func([]*Victim) []*Victim) []*Victim {
 	for _, whole := range slices.Backward(victims) {
-		if !whole.Whole || whole.Idle || whole.isBlocked || !c.mayKeepHead(whole.Gang) || !slices.Contains(victims, whole) {
+		if !c.mayReduce(whole) || !slices.Contains(victims, whole) {
 			continue
 		}
 		checkpoint := c.Journal.Checkpoint()
 		workers := workersOf(whole)
-		c.divide(whole, workers)
+		c.divide(whole, workers, moves)
 		others := slices.DeleteFunc(slices.Clone(victims), func(v *Victim) bool { return v == whole })
-		if fewer := needed(append(others, workers...)); len(fewer) > 0 && !c.strandsHead(whole.Gang) {
+		if fewer := needed(append(others, workers...)); len(fewer) > 0 && (moves || !c.strandsHead(whole.Gang)) {
 			victims = fewer
 		} else {
 			c.Journal.Rollback(checkpoint)
@@ -32,28 +37,44 @@ func (c Cluster) KeepHeads(victims []*Victim, needed func([]*Victim) []*Victim) 
 }
 
 // KeepHeadsFor is KeepHeads for a preemptor whose pods have been placed on the capacity of the victims.
-func (c Cluster) KeepHeadsFor(p Preemptor, victims []*Victim) (fewer []*Victim, err error) {
-	fewer = c.KeepHeads(victims, func(candidates []*Victim) (needed []*Victim) {
-		s, fits := c.newSearch(p), false
-		if err == nil {
+func (c Cluster) KeepHeadsFor(p Preemptor, victims []*Victim) ([]*Victim, error) {
+	s := c.newSearch(p)
+	s.victims = victims
+	err := s.keepHeads()
+	return s.victims, err
+}
+
+func (s *search) keepHeads() (err error) {
+	s.setVictims(s.reduce(s.victims, s.moves(), func(candidates []*Victim) []*Victim {
+		fits := false
+		if s.setVictims(candidates); err == nil {
 			fits, err = s.stillFits(func(*snapshot.Pod, *placement.Node) bool { return true })
 		}
-		if fits {
-			needed, err = c.Needed(p, candidates)
+		if !fits {
+			return nil
 		}
-		return needed
-	})
-	return fewer, err
+		err = s.spareUnneeded()
+		return s.victims
+	}))
+	return err
+}
+
+// mayReduce reports whether a victim is a whole gang whose workers may leave in its place.
+func (c Cluster) mayReduce(v *Victim) bool {
+	return v.Whole && !v.Idle && !v.isBlocked && c.mayKeepHead(v.Gang)
 }
 
 // divide replaces an evicted victim with some of its parts. These do not return to their nodes in between, because the decision would then
 // regard the nodes as used.
-func (c Cluster) divide(whole *Victim, parts []*Victim) {
-	c.Victims.mark(whole, -1)
-	c.countEviction(whole, -1)
+func (c Cluster) divide(whole *Victim, parts []*Victim, moves bool) {
+	count := func(v *Victim, sign int) {
+		if c.Victims.mark(v, sign); !moves {
+			c.countEviction(v, int64(sign))
+		}
+	}
+	count(whole, -1)
 	for _, v := range parts {
-		c.Victims.mark(v, 1)
-		c.countEviction(v, 1)
+		count(v, 1)
 	}
 	for _, p := range whole.Pods {
 		if !c.Victims.IsEvicted(p) {

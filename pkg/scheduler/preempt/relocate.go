@@ -72,6 +72,31 @@ func (v *Victim) comesBack() bool {
 	return !slices.ContainsFunc(v.Pods, func(p *snapshot.Pod) bool { return p.Irreplaceable })
 }
 
+// moveFewest moves only the workers that are in the way, if their gangs may keep their heads. It moves whole gangs if these workers fit
+// nowhere by themselves, for example because they have to stay in the rack of the others.
+func (s *search) moveFewest() (ok bool, err error) {
+	if slices.ContainsFunc(s.victims, s.mayReduce) {
+		checkpoint := s.Journal.Checkpoint()
+		if err = s.keepHeads(); err == nil {
+			ok, err = s.moveVictims()
+		}
+		if ok || err != nil {
+			return ok, err
+		}
+		s.Journal.Rollback(checkpoint)
+	}
+	return s.moveVictims()
+}
+
+func (s *search) moveVictims() (ok bool, err error) {
+	if s.isDisproportionate() {
+		return false, nil
+	}
+	ok, err = s.placeVictims()
+	// The preemptor was placed while its victims paid for nothing. A move makes room on nodes, but none within a scaling limit.
+	return ok && s.Nodes.StillAllows(s.Gang, s.Pods), err
+}
+
 // placeVictims places all victims on the capacity that the preemptor leaves. Some of their pods may return to the nodes that they are on
 // now. They have to wait for their own termination anyway, so a node that is empty and billed is their last choice.
 func (s *search) placeVictims() (ok bool, err error) {

@@ -293,12 +293,10 @@ func (s *search) finish() (ok bool, err error) {
 	if ok && !s.moves() {
 		err = s.shrinkInstead()
 	}
-	ok = ok && err == nil && !s.isDisproportionate()
-	ok = ok && (s.moves() || s.leavesProtectedMinimums())
 	if ok && s.moves() {
-		ok, err = s.placeVictims()
-		// The preemptor was placed while its victims paid for nothing. A move makes room on nodes, but none within a scaling limit.
-		ok = ok && s.Nodes.StillAllows(s.Gang, s.Pods)
+		ok, err = s.moveFewest()
+	} else {
+		ok = ok && err == nil && !s.isDisproportionate() && s.leavesProtectedMinimums()
 	}
 	s.hasRegrets = s.hasRegrets || !ok
 	return ok, err
