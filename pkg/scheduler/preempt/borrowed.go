@@ -17,7 +17,7 @@ func (s *search) isCoveredByQuota(v *Victim) bool {
 		return false
 	}
 	above := team.Working().MilliGPU - team.Quota.Of(snapshot.GPU)
-	if below := v.Request.MilliGPU - above; above <= 0 || below <= above || above > s.uselessGPUs(team) {
+	if below := v.Request.MilliGPU - above; above <= 0 || below <= above || above > s.uselessGPUs(team) || s.isJudgedLater(v) {
 		return false
 	}
 	if s.protected == nil {

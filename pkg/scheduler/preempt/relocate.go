@@ -89,7 +89,7 @@ func (s *search) moveFewest() (ok bool, err error) {
 }
 
 func (s *search) moveVictims() (ok bool, err error) {
-	if s.isDisproportionate() {
+	if !s.allowsSizes() || s.isDisproportionate() {
 		return false, nil
 	}
 	ok, err = s.placeVictims()

@@ -117,6 +117,9 @@ type search struct {
 	keepsBudgets    bool // PodDisruptionBudgets hold even if they have timed out.
 	mayBreakBudgets bool // Such a budget was in the way.
 
+	judgesLater   bool // See isJudgedLater.
+	mayJudgeLater bool // A protection was in the way that might allow a reduced stop.
+
 	lowestPriorities map[*queueVictims]int64 // See priorityOf.
 	largest          *snapshot.Pod           // This is the largest pod of the preemptor. It is nil until it is needed.
 	useless          map[*queue.Queue]int64  // This caches uselessGPUs.
@@ -213,7 +216,14 @@ func (c Cluster) findVictims(p Preemptor) (s *search, ok bool, err error) {
 func (c Cluster) searchOnce(p Preemptor, takesLargeFirst bool) (s *search, ok bool, err error) {
 	s = new(c.newSearch(p))
 	s.takesLargeFirst, s.keepsBudgets = takesLargeFirst, true
-	if ok, err = s.run(); !ok && err == nil && s.mayBreakBudgets {
+	if ok, err = s.run(); !ok && err == nil && s.mayJudgeLater {
+		second := new(c.newSearch(p))
+		second.takesLargeFirst, second.keepsBudgets, second.judgesLater = takesLargeFirst, true, true
+		if ok, err = second.run(); ok {
+			return second, true, err
+		}
+	}
+	if !ok && err == nil && s.mayBreakBudgets {
 		*s = c.newSearch(p)
 		s.takesLargeFirst = takesLargeFirst
 		ok, err = s.run()
@@ -296,7 +306,10 @@ func (s *search) finish() (ok bool, err error) {
 	if ok && s.moves() {
 		ok, err = s.moveFewest()
 	} else {
-		ok = ok && err == nil && !s.isDisproportionate() && s.leavesProtectedMinimums()
+		if ok && err == nil && s.judgesLater {
+			err = s.keepHeads()
+		}
+		ok = ok && err == nil && s.allowsSizes() && !s.isDisproportionate() && s.leavesProtectedMinimums()
 	}
 	s.hasRegrets = s.hasRegrets || !ok
 	return ok, err

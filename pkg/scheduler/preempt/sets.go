@@ -219,7 +219,9 @@ func withoutUnneeded(victims []*Victim, enough func([]*Victim) bool) []*Victim {
 func (s *search) budgetsAllowAll(victims []*Victim) bool {
 	var pods []*snapshot.Pod
 	for _, v := range victims {
-		pods = append(pods, v.Pods...)
+		if !v.hasBudget || !s.isJudgedLater(v) {
+			pods = append(pods, v.Pods...)
+		}
 	}
 	switch {
 	case !s.index.blocked(pods):

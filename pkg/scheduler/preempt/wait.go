@@ -109,7 +109,7 @@ func (s *search) restartsWithinQuota(v *Victim) bool {
 		return false
 	}
 	team := s.Queues.Of(v.Gang.Queue)
-	return !s.exceeds(team, v.Request.Dominant().Only(v.Request), team.Quota)
+	return !s.exceeds(team, v.Request.Dominant().Only(v.Request), team.Quota) && (v.isFragile || !s.isJudgedLater(v))
 }
 
 // hasLostEnough reports whether a job is protected by its earlier restarts. Without checkpoints, it is young only because it has lost its
