@@ -146,7 +146,8 @@ func (hs *Holds) holdFor(r facts.Result, top *queue.Queue, isRival func(*queue.I
 	trials, obstacle := 0, facts.Result{}
 	isTakenBy := func(found *facts.Result) bool {
 		if trials++; trials <= maxHoldTrials || obstacle.Holds {
-			obstacle = hs.tryAfter(first, earlier)
+			// A worker does not outlive its gang, so the end of that gang makes no room beside it.
+			obstacle = hs.tryAfter(first, slices.DeleteFunc(slices.Clone(earlier), func(g *gang.Info) bool { return g == found.Item.Gang }))
 		}
 		if found.Item.Gang.Queue == first.Gang.Queue && !hasRoom { // The gang's own turn has shown which limit it waits for.
 			competes := hs.limitingQueue(&r) == nil && first.Request.Dominant().Of(found.Item.Request) > 0
