@@ -14,10 +14,17 @@ import (
 // fault of one workload, node or budget explains only a headline that names it.
 func (j *Guarantees) hasCause(h Headline) bool {
 	names := func(name string) bool { return strings.Contains(h.Text, name) }
-	return j.health.hasSlip || !j.now.Now.After(j.health.attemptFailedAt.Add(afterglow)) ||
+	return j.health.hasSlip || !j.now.Now.After(j.health.attemptFailedAt.Add(afterglow)) || j.lacksAccountQuota(h) ||
 		slices.ContainsFunc(j.workloads, func(w *workload) bool { return names(w.GetName()) && j.needsAttention(w) }) ||
 		slices.ContainsFunc(j.now.machines, func(m *machine) bool { return j.now.isReportable(m, h) }) ||
 		slices.ContainsFunc(j.now.Queues, func(q *queuev2.Queue) bool { return names(q.Name) && j.mayExceedLimit(q) })
+}
+
+// lacksAccountQuota reports whether a headline about the account's quota is still true. The pauses between refused launches grow beyond the
+// afterglow.
+func (j *Guarantees) lacksAccountQuota(h Headline) bool {
+	isRefused := func(g Group) bool { return j.OnSale != nil && j.OnSale(g.Name).Nodes == 0 }
+	return strings.Contains(h.Text, "account's quota") && slices.ContainsFunc(j.workloads, (*workload).waits) && slices.ContainsFunc(j.now.Groups, isRefused)
 }
 
 // mayExceedLimit reports whether a queue is beyond its budget or its limit. The latter happens when a deleted child is created again.
@@ -30,7 +37,7 @@ func (j *Guarantees) mayExceedLimit(q *queuev2.Queue) bool {
 func (j *Guarantees) needsAttention(w *workload) bool {
 	waitsLong := func(p *pod) bool { return p.waits() && j.since(p.CreationTimestamp.Time) > returnTime }
 	wastesGPUs := j.isIdle(w) && slices.ContainsFunc(w.pods, holdsGPUs)
-	return w.stalled > 0 || w.lacksReadyHead() || w.place != nil || wastesGPUs || hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
+	return w.mayBeBroken() || w.lacksReadyHead() || w.place != nil || wastesGPUs || hasVersions(w.Object) && slices.ContainsFunc(w.pods, waitsLong)
 }
 
 // isReportable reports whether a headline is about a node that is unusable, outdated, clearly more expensive than its pods need, or too

@@ -67,7 +67,7 @@ func (j *Guarantees) noteFaults() {
 	needsNodes := j.since(j.money.failedAt) < lasting || slices.ContainsFunc(j.workloads, lacksNodes)
 	j.track(&h.starvedSince, !j.money.failingSince.IsZero() && needsNodes)
 	for _, w := range j.workloads {
-		j.track(&w.ignoredSince, slices.ContainsFunc(w.pods, (*pod).waits) && !j.mayWaitForItsTurn(w))
+		j.track(&w.ignoredSince, slices.ContainsFunc(w.pods, (*pod).waits) && !w.isResting && !j.mayWaitForItsTurn(w))
 	}
 }
 

@@ -169,6 +169,8 @@ func (j *Guarantees) countMove(s *stop) {
 
 // checkProgress objects if GPUs are billed for long for a workload that does not start.
 func (j *Guarantees) checkProgress(w *workload) {
+	worksAgain := j.since(w.workingSince) > returnTime && !slices.ContainsFunc(w.pods, (*pod).hasRestarted)
+	w.hasCrashed = slices.ContainsFunc(w.stopped, (*pod).hasRestarted) || (w.hasCrashed && !worksAgain)
 	if !w.workingSince.IsZero() {
 		w.stalled = 0
 	} else if !w.stalledSince.IsZero() {

@@ -48,7 +48,7 @@ func (j *Guarantees) checkWaits() {
 	before := j.waits
 	j.waits = map[types.UID]*wait{}
 	for _, w := range j.workloads {
-		if len(w.waitingForGPUs()) == 0 || w.hasEnded() || w.missing() <= 0 {
+		if len(w.waitingForGPUs()) == 0 || w.hasEnded() || w.isResting || w.missing() <= 0 {
 			continue
 		}
 		x := before[w.GetUID()]
@@ -93,7 +93,7 @@ func (x *wait) nextTurn() time.Time {
 
 func (j *Guarantees) checkWait(w *workload, x *wait) {
 	g, cheapest := j.groupOnSale(w)
-	isFree := g != nil && !j.health.hasSlip && w.stalled == 0 && !j.leavesPlace(w) && !j.withoutRefused(w).mayWaitForItsTurn(w)
+	isFree := g != nil && !j.health.hasSlip && !w.mayBeBroken() && !j.leavesPlace(w) && !j.withoutRefused(w).mayWaitForItsTurn(w)
 	if j.track(&x.onSaleSince, isFree); !isFree {
 		return
 	}

@@ -43,7 +43,7 @@ func (j *Guarantees) checkOwners() {
 func (j *Guarantees) couldReclaim(w *workload) bool {
 	v, needed := j.now, w.fullDemand()
 	path := v.path(w.queue)
-	isHindered := len(path) == 0 || w.stalled > 0 || j.mayLackBudget(w) || j.health.hasSlip || j.hasNodesOnTheWay(w)
+	isHindered := len(path) == 0 || w.mayBeBroken() || j.mayLackBudget(w) || j.health.hasSlip || j.hasNodesOnTheWay(w)
 	if isHindered || !v.quotasCover(path[:1], total(needed, identity)) {
 		return false
 	}

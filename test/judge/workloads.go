@@ -47,6 +47,10 @@ type workload struct {
 	// stalledSince is since when one of its pods has had a node without being ready, and stalled adds up such time until all are ready.
 	stalledSince time.Time
 	stalled      time.Duration
+	// hasCrashed is true from the end of a pod whose containers kept restarting until the workload has worked for a while.
+	hasCrashed bool
+	// isResting is true for an idle RayCluster whose head runs, and whose queue would take back any worker that it got.
+	isResting bool
 	// ignoredSince is since when it has waited although no other work is in its way.
 	ignoredSince time.Time
 }
@@ -74,6 +78,10 @@ func (j *Guarantees) updateWorkloads() {
 		if w := j.workloadOf(p); w != nil {
 			w.stopped = append(w.stopped, p)
 		}
+	}
+	for _, w := range j.workloads {
+		_, isCluster := w.Object.(*rayv1.RayCluster)
+		w.isResting = isCluster && slices.ContainsFunc(w.pods, (*pod).runs) && j.isIdle(w) && j.now.hasIdlePolicy(w.queue)
 	}
 }
 
@@ -123,9 +131,9 @@ func (w *workload) isAtLimit() bool {
 	return w.status.Reason == "WaitingForQuota" || w.status.Reason == "ScalingLimitReached"
 }
 
-// waits reports whether a workload lacks GPUs of its minimum, and is neither over nor suspended for being idle.
+// waits reports whether a workload lacks GPUs of its minimum, and is neither over nor left without them for being idle.
 func (w *workload) waits() bool {
-	return w.missing() > 0 && !w.hasEnded() && (w.isRayJob() || slices.ContainsFunc(w.pods, (*pod).waits))
+	return w.missing() > 0 && !w.hasEnded() && !w.isResting && (w.isRayJob() || slices.ContainsFunc(w.pods, (*pod).waits))
 }
 
 // leastDemand returns the GPUs that a workload needs for its minimum or, if it has that, for one more pod.
@@ -171,6 +179,14 @@ func (p *pod) isReady() bool {
 		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
 	})
 }
+
+func (p *pod) hasRestarted() bool {
+	return slices.ContainsFunc(p.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 })
+}
+
+// mayBeBroken reports whether the last attempt of a workload has not worked, so that it may have to pause. A container without a readiness
+// probe is ready until it crashes.
+func (w *workload) mayBeBroken() bool { return w.stalled > 0 || w.hasCrashed }
 
 func (p *pod) isStalled() bool { return p.runs() && !p.isReady() }
 
