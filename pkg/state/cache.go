@@ -112,6 +112,7 @@ func (c *Cache) advance(now time.Time) {
 	c.priorityCache.observeClasses(s)
 	c.deviceCache.addTo(s)
 	c.gpuCache.updateLeastMemory()
+	c.gpuCache.updateGPUModels()
 	c.history.markChangedGangs(s)
 	c.fireTimers(now)
 

@@ -182,7 +182,7 @@ func (b *groupBuilder) newTemplate(name string, g *snapshot.NodeGroup, config *v
 	object, class := b.groups.templates.Get(name, t, slices)
 	allocatable, maxPods := fit.Allocatable(object)
 	earlier := b.earlierTemplate(group.Name)
-	return &snapshot.Node{
+	return withGPUModel(&snapshot.Node{
 		Name:        name,
 		Group:       g.Name,
 		Class:       class,
@@ -197,7 +197,7 @@ func (b *groupBuilder) newTemplate(name string, g *snapshot.NodeGroup, config *v
 		HasMIG:      allocatable.MilliGPU > t.Allocatable.MilliGPU,
 
 		MayLackDRADriver: observed == nil && len(slices) > 0 && len(earlier.Allocatable) > 0 && earlier.GPU == nil,
-	}
+	})
 }
 
 // isSettling reports whether a new node lacks labels or resources that an earlier node of its group had, and may still get them.

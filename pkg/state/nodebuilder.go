@@ -74,7 +74,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 	object, resourceSlices := b.devices.withDevices(b.snapshot, object)
 	allocatable, maxPods := fit.Allocatable(object)
 	whole := fit.WholeGPUs(object.Status.Allocatable)
-	n := &snapshot.Node{
+	n := withGPUModel(&snapshot.Node{
 		Slices:         resourceSlices,
 		GPUsByClaim:    whole > 0 && byPlugin == 0,
 		HasMIG:         allocatable.MilliGPU > whole,
@@ -91,7 +91,7 @@ func (b *nodeBuilder) snapshotNode(object *corev1.Node) *snapshot.Node {
 		Draining:       hasTaint(object, v1alpha1.DrainingTaint) || b.assumed.isDraining(object),
 		RemovalBlocked: ScaleDownDisabledBy(object),
 		GPUMemory:      b.gpus.gpuMemoryOf(object, group),
-	}
+	})
 	if group != member.group { // The provider lists no instances.
 		n.InstanceID = object.Name
 	}

@@ -82,6 +82,9 @@ func (b *podConverter) snapshotPod(p *pod) *snapshot.Pod {
 	if node != "" {
 		b.setGPUUse(out)
 	}
+	if node != "" && out.Request.MilliGPU > 0 {
+		out.GPUModel = b.gpus.gpuModelOf(p, node)
+	}
 	out.Sharing.Groups, out.Sharing.HeldGroup = b.assumed.gpuGroupsOf(p), p.heldGPU
 	p.class = out.Class // A rejection by a kubelet is recorded for this class.
 	if b.configMaps.existing != nil && node == "" {

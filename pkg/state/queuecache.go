@@ -95,6 +95,7 @@ func (c *queueCache) convertQueues() []*snapshot.Queue {
 		out.UnscheduledNamespaces = lint.UnscheduledNamespaces(q, c.config)
 		out.Scaling = configured.AnnotatedLimits(q.Annotations, c.config)
 		out.MonthlyBudget = configured.AnnotatedBudget(q.Annotations)
+		out.GPUModels, out.InvalidGPUModels = annotatedGPUModels(q)
 		if out.Invalid == "" {
 			out.DisruptionBudgetTimeout = c.disruptionBudgetTimeout(q)
 			c.setReclaim(out)

@@ -26,9 +26,9 @@ type Decoder struct {
 	paths map[string]bool // paths has the fields that already have an error.
 }
 
-// Decode decodes the fields of a document into a struct. It collects the errors of individual fields in Errors.
+// Decode decodes the fields of a document into a struct or a map. It collects the errors of individual fields in Errors.
 func (d *Decoder) Decode(fields map[string]any, into any) {
-	d.object(fields, reflect.ValueOf(into).Elem(), nil)
+	d.value(fields, reflect.ValueOf(into).Elem(), nil)
 }
 
 // value decodes one YAML value into out. If the value is invalid, out is left unchanged.
@@ -150,6 +150,8 @@ func (d *Decoder) scalar(in any, out reflect.Value, path *field.Path) {
 		d.wrongType(in, "a string; add quotes", path)
 	case reflect.Bool:
 		d.wrongType(in, "true or false", path)
+	case reflect.Float64:
+		d.wrongType(in, "a number without quotes", path)
 	case reflect.Int32:
 		d.wrongType(in, "an integer with at most 32 bits, without quotes", path)
 	default:

@@ -116,7 +116,7 @@ func (t *Tariff) HourlyCharge(p *snapshot.Pod) snapshot.Dollars {
 
 // Lose returns what has to be remembered of a pod of the snapshot when it is lost.
 func (t *Tariff) Lose(p *snapshot.Pod) snapshot.LostPod {
-	lost := snapshot.LostPod{UID: p.UID, Subgroup: p.Group, Request: p.Request, Node: p.Node}
+	lost := snapshot.LostPod{UID: p.UID, Subgroup: p.Group, Request: p.Request, Node: p.Node, GPUModel: p.GPUModel}
 	n := t.snapshot.Node(p.Node)
 	if n == nil || t.snapshot.NodeGroup(n.Group) == nil {
 		return lost

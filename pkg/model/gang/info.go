@@ -128,19 +128,7 @@ func New(g *snapshot.Gang) *Info {
 			i.ExpectedRuntime, i.CheckpointTime, i.CheckpointInterval > 0, i.Serves(), i.MayRunAnyProgram(), i.RestartObstacle})
 	}
 	for _, p := range i.Members {
-		switch {
-		case p.Overdue == snapshot.Slow:
-			i.Lingering = i.Lingering.Add(p.Request)
-		case p.EvictionRequested:
-			i.Leaving = i.Leaving.Add(p.Request)
-		case p.GoesSoon() && p.Node != "":
-			i.Terminating = i.Terminating.Add(p.Request)
-		case p.Terminating:
-		case p.Node != "":
-			i.Allocated = i.Allocated.Add(p.Request)
-		case !i.Suspended:
-			i.Requested = i.Requested.Add(p.Request)
-		}
+		i.count(p)
 	}
 	for _, p := range i.Missing {
 		if !p.Exists() {
@@ -156,6 +144,34 @@ func New(g *snapshot.Gang) *Info {
 		i.Requested = snapshot.Resources{}
 	}
 	return i
+}
+
+// count adds a member to the amount that its state belongs to.
+func (i *Info) count(p *snapshot.Pod) {
+	switch {
+	case p.Overdue == snapshot.Slow:
+		i.Lingering = i.Lingering.Add(p.Request)
+	case p.EvictionRequested:
+		i.Leaving = i.Leaving.Add(p.Request)
+	case p.GoesSoon() && p.Node != "":
+		i.Terminating = i.Terminating.Add(p.Request)
+	case p.Terminating:
+	case p.Node != "":
+		i.Allocated = i.Allocated.Add(p.Request)
+	case !i.Suspended:
+		i.Requested = i.Requested.Add(p.Request)
+	}
+}
+
+// OnModel returns an Info that has only the amounts of the members with GPUs of a named model.
+func (i *Info) OnModel(named string) Info {
+	part := Info{Gang: i.Gang}
+	for _, p := range i.Members {
+		if snapshot.IsModel(p.GPUModel, named) {
+			part.count(p)
+		}
+	}
+	return part
 }
 
 // HasEvictedInVain reports whether so many evictions have not made room for the gang that it has to pause.

@@ -30,6 +30,22 @@ type QueueStatus struct {
 	Budget *BudgetStatus `json:"budget,omitempty"`
 	// InvalidIdlePolicy says what is wrong with the annotation that has the idle policy of the queue.
 	InvalidIdlePolicy string `json:"invalidIdlePolicy,omitempty"`
+
+	// GPUModels has an entry for each GPU model that any queue names, sorted by model.
+	GPUModels []ModelStatus `json:"gpuModels,omitempty"`
+	// InvalidGPUModels says what is wrong with the annotation that has the queue's quotas and limits for GPU models.
+	InvalidGPUModels string `json:"invalidGPUModels,omitempty"`
+}
+
+// ModelStatus is the part of a QueueStatus for one GPU model. The amounts are thousandths of GPUs.
+type ModelStatus struct {
+	Model string `json:"model"`
+	// Quota is snapshot.Unlimited if no queue has a quota for the model. For a parent, it may be the sum of its children's quotas.
+	Quota int64 `json:"quota"`
+	// Limit may be snapshot.Unlimited.
+	Limit          int64 `json:"limit"`
+	Allocated      int64 `json:"allocated"`
+	NonPreemptible int64 `json:"allocatedNonPreemptible"`
 }
 
 // Queue returns the status of a queue, or nil if there is no such queue.

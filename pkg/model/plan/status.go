@@ -171,6 +171,8 @@ type QueueLimit struct {
 	Resource snapshot.Dimension
 	IsQuota  bool
 	Allowed  int64
+	// GPUModel is empty unless the limit or quota is for one model.
+	GPUModel string
 }
 
 // StatusOf returns a status for a gang, with its objects filled in but no reason yet.

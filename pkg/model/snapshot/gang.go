@@ -391,6 +391,8 @@ type Pod struct {
 	Node    string    // Node is the node to which the pod is bound. It is empty while the pod is pending.
 	Started time.Time // Started is when the pod was bound or began to run. It is zero while the pod is pending.
 
+	// GPUModel is the model of the pod's node. It is empty unless the pod has GPUs there.
+	GPUModel string
 	// GPUsInUse is true if the pod has recently been seen to use its GPUs. False is no evidence of the opposite; see GPUUse.
 	GPUsInUse bool
 	// GPUsMeasured is true if a current measurement covers the pod, whatever it shows.

@@ -44,6 +44,7 @@ type LostPod struct {
 	Request   Resources `json:"request"`
 	Node      string    `json:"node,omitempty"`
 	NodeGroup string    `json:"nodeGroup,omitempty"`
+	GPUModel  string    `json:"gpuModel,omitempty"`
 	// Share is the part of the node that the pod paid for, and Hourly is what that counted against a limit on cost.
 	Share  int64   `json:"share,omitempty"`
 	Hourly Dollars `json:"hourly,omitempty"`

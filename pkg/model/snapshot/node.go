@@ -84,6 +84,11 @@ type Node struct {
 	// pods, or has never been usable.
 	IdleSince time.Time
 
+	// GPUModel is a name such as "A10G". It is empty if it is unknown.
+	GPUModel string
+	// GPUModelPrice is the list price for an hour of one such GPU, or 0 if it is unknown. It only tells which of two models is the cheaper.
+	GPUModelPrice Dollars
+
 	GPUMemory int64 // GPUMemory is the memory of one GPU in bytes, or 0 if it is unknown.
 	HasMIG    bool  // HasMIG is true if Allocatable counts slices of MIG devices as GPUs.
 	// UnheldGPUs names the shared GPUs whose holder pod is terminating or gone, so that the kubelet may allocate them to other pods.

@@ -17,6 +17,10 @@ type Queue struct {
 	Quota    ResourceLimit // Quota is what the queue is guaranteed. Unlimited guarantees everything.
 	Weight   Resources     // Weight is the queue's over-quota weight among its siblings, in thousandths.
 	Limit    ResourceLimit // Limit is the most that the queue may use.
+	// GPUModels has the valid entries of the queue's annotation for GPU models, sorted by model. InvalidGPUModels says what is wrong with
+	// the rest of it.
+	GPUModels        []ModelQuota
+	InvalidGPUModels string
 	// LimitSince is when this manager first saw the present Limit.
 	LimitSince time.Time
 

@@ -18,6 +18,11 @@ type Tree struct {
 	All    []*Queue
 	ByName map[string]*Queue
 
+	// Models has a tree of the same queues for each GPU model that any queue names, sorted by model.
+	Models []*Tree
+	// Model is empty except in these trees. IsDivided is true if some queue has a quota for it.
+	Model     string
+	IsDivided bool
 	// HasMinRuntimes is true if any queue protects new work for some time.
 	HasMinRuntimes bool
 	// LastStarts has the time at which a pod was last bound in each leaf queue. Begin reads it.
@@ -108,6 +113,12 @@ type Queue struct {
 
 // New builds a tree from a list of queues. The charges and evictions of a decision are recorded in the journal.
 func New(queues []*snapshot.Queue, j *journal.Journal) *Tree {
+	t := newTree(queues, j)
+	t.addModels()
+	return t
+}
+
+func newTree(queues []*snapshot.Queue, j *journal.Journal) *Tree {
 	t := &Tree{journal: j, ByName: map[string]*Queue{}, changed: true}
 	t.missing = &Queue{Queue: &snapshot.Queue{DisruptionBudgetTimeout: new(time.Hour)}, Path: []string{""}}
 	for _, q := range queues {
@@ -159,6 +170,9 @@ func (t *Tree) AssumeStarted() {
 			q.Occupied = after
 			t.journal.Record(func() { q.Occupied = before })
 		}
+	}
+	for _, model := range t.Models {
+		model.AssumeStarted()
 	}
 }
 

@@ -29,19 +29,10 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 		return
 	}
 	paused := t.paused[g]
-	for q := leaf; q != nil; q = q.Parent {
-		q.allocated = q.allocated.Add(g.Allocated.Times(sign))
-		q.Requested = q.Requested.Add(g.Allocated.Add(g.Requested).Sub(paused.Request).Times(sign))
-		q.leaving = q.leaving.Add(g.Leaving.Times(sign))
-		q.Terminating = q.Terminating.Add(g.Terminating.Times(sign))
-		q.Lingering = q.Lingering.Add(g.Lingering.Times(sign))
-		if g.IsAbandoned() {
-			q.Finished = q.Finished.Add(g.Allocated.Times(sign))
-		}
-		if g.NonPreemptible {
-			q.nonPreemptible = q.nonPreemptible.Add(g.Allocated.Times(sign))
-			q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(g.Leaving.Times(sign))
-		}
+	t.count(g, paused.Request, sign)
+	for _, model := range t.Models {
+		part := g.OnModel(model.Model)
+		model.count(&part, snapshot.Resources{}, sign)
 	}
 	t.changed = true
 	if sign > 0 {
@@ -59,6 +50,24 @@ func (t *Tree) Account(g *gang.Info, sign int64) {
 		leaf.waiting = slices.Insert(leaf.waiting, at, item)
 	} else {
 		leaf.waiting = slices.Delete(leaf.waiting, at, at+1)
+	}
+}
+
+// count adds the amounts of a gang to its queues, apart from the paused part of what it requests.
+func (t *Tree) count(g *gang.Info, paused snapshot.Resources, sign int64) {
+	for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
+		q.allocated = q.allocated.Add(g.Allocated.Times(sign))
+		q.Requested = q.Requested.Add(g.Allocated.Add(g.Requested).Sub(paused).Times(sign))
+		q.leaving = q.leaving.Add(g.Leaving.Times(sign))
+		q.Terminating = q.Terminating.Add(g.Terminating.Times(sign))
+		q.Lingering = q.Lingering.Add(g.Lingering.Times(sign))
+		if g.IsAbandoned() {
+			q.Finished = q.Finished.Add(g.Allocated.Times(sign))
+		}
+		if g.NonPreemptible {
+			q.nonPreemptible = q.nonPreemptible.Add(g.Allocated.Times(sign))
+			q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(g.Leaving.Times(sign))
+		}
 	}
 }
 

@@ -78,6 +78,7 @@ var keysOfUsers = map[string]Key{
 	v1alpha1.ZonesAnnotation:                {Values: matching(v1alpha1.ZonesSingle+"|any", v1alpha1.ZonesSingle)},
 
 	v1alpha1.AllowedNamespacesAnnotation: {OnQueue: true},
+	v1alpha1.GPUModelsAnnotation:         {OnQueue: true},
 	v1alpha1.IdlePolicyAnnotation:        {OnQueue: true, Values: idlePolicy},
 	v1alpha1.MaxMonthlyCostAnnotation:    {OnQueue: true, Values: matching(dollarsPattern, "a plain number of dollars, such as 5000")},
 	v1alpha1.NamespaceDefaultAnnotation:  {OnQueue: true, Values: oneOf("true", "false")},

@@ -10,6 +10,7 @@ import (
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 )
 
 // QueueKeys returns warnings about the labels and annotations of a Queue that capmgr ignores.
@@ -136,6 +137,7 @@ var queueAnnotations = []struct {
 }{
 	{v1alpha1.ScalingAnnotation, "no nodes are bought for it", checkWith(v1alpha1.ParseScalingAnnotation)},
 	{v1alpha1.MaxMonthlyCostAnnotation, "no nodes are bought for it", checkWith(v1alpha1.ParseDollars)},
+	{v1alpha1.GPUModelsAnnotation, "its quotas and limits for GPU models do not all apply", checkWith(models.ParseQuotas)},
 	{v1alpha1.IdlePolicyAnnotation, "its idle GPUs are only reported", checkWith(v1alpha1.ParseIdlePolicyAnnotation)},
 }
 

@@ -90,7 +90,14 @@ func (wr *Writer) reportQueues() {
 			FairShare:      q.FairShare,
 			Invalid:        q.Invalid,
 		}
-		status.InvalidIdlePolicy = q.IdlePolicy.Invalid
+		status.InvalidIdlePolicy, status.InvalidGPUModels = q.IdlePolicy.Invalid, q.InvalidGPUModels
+		for _, model := range wr.Queues.Models {
+			part := model.ByName[q.Name]
+			status.GPUModels = append(status.GPUModels, plan.ModelStatus{
+				Model: model.Model, Quota: part.Quota.MilliGPU, Limit: part.Limit.MilliGPU,
+				Allocated: part.Allocated().MilliGPU, NonPreemptible: part.NonPreemptible().MilliGPU,
+			})
+		}
 		if over := q.Limit.Exceeded(q.Allocated(), q.Allocated()); over != snapshot.NumDimensions && q.Invalid == "" {
 			status.OverLimit = explain.AboveLimit(q, over)
 		}
