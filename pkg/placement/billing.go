@@ -32,6 +32,9 @@ func (n *Node) expense() expense {
 // RunsAnyway reports whether a node keeps running even if it gets no new work.
 func (n *Node) RunsAnyway() bool { return n.expense() != keptAlive }
 
+// IsReserved reports whether a node runs in a capacity reservation of its node group.
+func (n *Node) IsReserved() bool { return n.bucket.isReserved }
+
 // RunningOnlyFor returns the nodes that could be terminated if it were not for some placements.
 func (m *Model) RunningOnlyFor(placed []snapshot.PlannedChange) (nodes []*Node) {
 	used := map[*snapshot.Node]snapshot.Resources{}

@@ -58,14 +58,25 @@ func (s *Starts) Allows(a placement.Arrival) bool {
 	if s.PassesOver != nil && a.Node.IsVacant() && s.PassesOver(a.Node) {
 		return false
 	}
-	if !s.IsLimited(a) {
-		return true
-	}
 	queue := s.queueOf(a)
-	if s.mayUse(queue, a.Node.Group) && len(s.exceeded(a, a.Node.IsVacant())) == 0 {
+	switch {
+	case s.IsClosed(queue, a.Node):
+	case !s.IsLimited(a), s.mayUse(queue, a.Node.Group) && len(s.exceeded(a, a.Node.IsVacant())) == 0:
 		return true
 	}
 	return (a.Gang != nil && s.keepsPermission(a)) || s.startsOnCredit(a)
+}
+
+// IsClosed reports whether a node is reserved, and the settings of a queue allow it no node of that group. A reservation costs the same
+// whoever uses it, so no amount restricts it, but it is scarce.
+func (s *Starts) IsClosed(queue string, n *placement.Node) bool {
+	if s == nil || !n.IsReserved() {
+		return false
+	}
+	return slices.ContainsFunc(s.SettingsAlong(s.pathOf(queue)), func(l Settings) bool {
+		most, isLimited := l.MaxNodes[n.Group]
+		return l.Excludes(n.Group) || (isLimited && most == 0)
+	})
 }
 
 // IsLimited implements placement.StartPolicy.
@@ -157,7 +168,8 @@ func (s *Starts) keepsPermission(a placement.Arrival) bool {
 	// After a crash, the promise for a gang's start may be lost. The gang may then have any node that it could have been promised.
 	isStarting := isOfMinimum(a) && !g.WasComplete
 	isNeverAllowed := func(e Exceeded) bool { return e.IsExceededAlone() }
-	return isStarting && s.mayUse(g.Queue, a.Node.Group) && !slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
+	mayUse := s.mayUse(g.Queue, a.Node.Group) && !s.IsClosed(g.Queue, a.Node)
+	return isStarting && mayUse && !slices.ContainsFunc(s.exceeded(a, a.Node.IsVacant()), isNeverAllowed)
 }
 
 // staysWithin reports whether an arrival uses one of the places that were allowed, and its gang has added nothing on other nodes. Otherwise,
