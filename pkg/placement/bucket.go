@@ -24,6 +24,7 @@ type bucket struct {
 type bucketKey struct {
 	class, zone         string
 	group, instanceType string
+	gpuModel            string
 	isReserved          bool
 	// name is set only if the class of the node is unknown. Such a node gets a bucket of its own.
 	name string

@@ -66,7 +66,7 @@ type diagnosisKey struct {
 	class   string
 	request snapshot.Resources
 	upTo    Availability
-	domains [2]string       // These are the zone and the instance type that the search is confined to.
+	domains [3]string       // These are the zone, the instance type and the GPU model that the search is confined to.
 	gang    snapshot.GangID // It is empty unless the result may depend on the gang.
 }
 
@@ -112,6 +112,9 @@ func (m *Model) diagnosisKeyOf(p *snapshot.Pod, s *Search) diagnosisKey {
 			key.domains[0] = "=" + r.keys[0]
 		case snapshot.OneInstanceType:
 			key.domains[1] = "=" + r.keys[0]
+		}
+		if r.depth > 0 && r.constraint.IsOneModel && r.constraint.Covers(p) {
+			key.domains[2] = "=" + r.keys[0]
 		}
 	}
 	if p.Class == "" || p.NeedsPerNodeCheck || m.IsAvoided(p) {
@@ -198,6 +201,8 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 		return Obstacle{Kind: TooSmall, Resource: tooSmall, Most: tooSmall.Of(n.Allocatable)}, nil
 	case outside != nil && outside.constraint == snapshot.OneInstanceType:
 		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherInstanceType}}, nil
+	case outside != nil && outside.constraint.IsOneModel:
+		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherModel, Model: outside.keys[0]}}, nil
 	case outside != nil:
 		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: OtherZone, Zone: outside.keys[0]}}, nil
 	case short != snapshot.NumDimensions && mismatch != "":
@@ -222,6 +227,8 @@ func (m *Model) obstacle(p *snapshot.Pod, n *Node, s *Search, mismatch string) (
 	case !n.DrainAt.IsZero() && m.outlasts(p, n):
 		drainAt := n.DrainAt.UTC().Truncate(time.Minute) // Statuses print the time in whole minutes.
 		return Obstacle{Kind: Mismatch, Rule: Rule{Kind: Outlasts, DrainAt: drainAt}}, nil
+	case m.ModelRefusal(s.Gang, p, n.Node) != "":
+		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Text: m.ModelRefusal(s.Gang, p, n.Node)}, nil
 	case m.isWithheld(p, n, s):
 		return Obstacle{Kind: Full, Resource: snapshot.NumDimensions, Rule: Rule{Kind: Withheld}}, nil
 	case n.Reservation != nil:

@@ -45,12 +45,14 @@ type room struct {
 	forGrowth  int    // This counts the slots for the pods that the gang may get later. See growth.
 	canGrow    bool   // A supplier can add nodes.
 	isHome     bool   // Other pods of the constraint run there, or are placed there.
+
+	modelPrice snapshot.Dollars // This is for the cheapest GPU model with free slots.
 }
 
 func (r room) plus(o room) room {
 	return room{
 		r.free.plus(o.free), r.most.plus(o.most), r.paid + o.paid, r.whenEmpty + o.whenEmpty, r.forGrowth + o.forGrowth,
-		r.canGrow || o.canGrow, r.isHome || o.isHome,
+		r.canGrow || o.canGrow, r.isHome || o.isHome, cheaperModel(r.modelPrice, o.modelPrice),
 	}
 }
 
@@ -121,7 +123,8 @@ func (d *domain) sort(need int, later growth) {
 		aNow, aThen := rank(a)
 		bNow, bThen := rank(b)
 		return cmp.Or(cmp.Compare(bNow, aNow), cmp.Compare(bThen, aThen), cmp.Compare(min(b.paid, need), min(a.paid, need)),
-			cmp.Compare(a.free.slots, b.free.slots), a.free.resources.Compare(b.free.resources), cmp.Compare(a.key, b.key))
+			cmp.Compare(a.free.slots, b.free.slots), compareModelPrices(a.modelPrice, b.modelPrice),
+			a.free.resources.Compare(b.free.resources), cmp.Compare(a.key, b.key))
 	})
 	for _, child := range d.children {
 		child.sort(need, later)
@@ -211,6 +214,9 @@ func (p *placer) roomOn(n *Node, d demand, later growth) (r room) {
 		r.whenEmpty = slots(pod, n, n.Allocatable)
 		if n.expense() == paidAnyway {
 			r.paid = r.free.slots
+		}
+		if r.free.slots > 0 && pod.Request.MilliGPU > 0 {
+			r.modelPrice = n.GPUModelPrice
 		}
 	}
 	if later.count > 0 && slots(later.pod, n, r.free.resources) > 0 && p.Suits(later.pod, n.Node) {

@@ -29,6 +29,7 @@ func (m *Model) put(p *snapshot.Pod, n *Node, s *Search) (err error) {
 	}
 	m.occupy(p, n, s)
 	m.useLeftOver(request, n, s)
+	m.countPlacement(p, n, 1)
 	m.changePlacement(placement, n, c)
 	return nil
 }
@@ -128,7 +129,7 @@ func (m *Model) fits(p *snapshot.Pod, n *Node, s *Search, soon bool) (string, er
 		(n.Reservation != nil && !n.isOpenTo(p, s, m.snapshot.Now)) {
 		return "excluded", nil // Diagnose works out which rule applies.
 	}
-	if m.isWithheld(p, n, s) {
+	if m.ModelRefusal(s.Gang, p, n.Node) != "" || m.isWithheld(p, n, s) {
 		return "excluded", nil
 	}
 	return m.filter(p, n.Node, soon)
@@ -157,7 +158,7 @@ func (a *candidate) betterThan(b *candidate, p *snapshot.Pod) bool {
 	if a.at == b.at && a.RefusedBind != b.RefusedBind {
 		return b.RefusedBind
 	}
-	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.expense(), b.expense()), compareNodes(a.Node, b.Node)) < 0
+	return cmp.Or(cmp.Compare(a.at, b.at), cmp.Compare(a.expense(), b.expense()), compareFor(p, a.Node, b.Node)) < 0
 }
 
 // IsAvoided reports whether the anti-affinity of other pods may keep one of some pods off nodes. What is found out about such pods says

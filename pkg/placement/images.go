@@ -47,7 +47,7 @@ func (m *Model) withImage(pods []*snapshot.Pod, s *Search, best *Node) *Node {
 			if seen++; r.amount > best.free.MilliGPU || seen > maxScored {
 				break
 			}
-			if (found == best || compareNodes(r.node, found) < 0) && m.isAsGood(pods, s, r.node, best) {
+			if (found == best || compareFor(p, r.node, found) < 0) && m.isAsGood(pods, s, r.node, best) {
 				found = r.node
 			}
 		}

@@ -56,7 +56,7 @@ func (m *Model) cheapest(pods []*snapshot.Pod, s *Search, fullest *Node) *Node {
 		}
 		for n := range b.sample(p) {
 			c := m.priced(n, pods, s.Gang)
-			if cmp.Or(cmp.Compare(c.cost, best.cost), compareNodes(n, best.Node)) < 0 && fits(n) {
+			if cmp.Or(cmp.Compare(c.cost, best.cost), compareFor(p, n, best.Node)) < 0 && fits(n) {
 				best = c
 			}
 		}

@@ -98,6 +98,15 @@ type Model struct {
 	hasWithheld     bool // This is true once the policy has refused a node.
 	limitedArrivals int  // This counts the arrivals that have used up a part of a limit. A rollback does not lower it.
 
+	// GPUModels has the sorted models of the nodes that exist or can be bought. "" stands for all unknown ones.
+	GPUModels []string
+	// ModelQuotas is nil unless a queue names a model.
+	ModelQuotas ModelQuotas
+	// Unmixed is the gang whose minimum gets only one model for each subgroup, although nothing ties it to one yet. It may be nil.
+	Unmixed  *snapshot.Gang
+	kinds    []*snapshot.Node     // This has a node of each kind that has GPUs.
+	accepted map[podKind][]string // This caches ModelsFor.
+
 	// Ending holds the nodes that have a DrainAt time.
 	Ending []*snapshot.Node
 
@@ -192,6 +201,7 @@ func New(fit Fitter, j *journal.Journal) *Model {
 		byImage:    map[string]*ranking{},
 		placements: map[snapshot.GangID][]int{},
 		buckets:    map[bucketKey]*bucket{},
+		accepted:   map[podKind][]string{},
 		diagnoses:  map[diagnosisKey]*Diagnosis{},
 		surveys:    map[diagnosisKey][]NodeSet{},
 	}
@@ -252,6 +262,7 @@ func (m *Model) Update(s *snapshot.Snapshot, upcoming []Upcoming) {
 		}
 	}
 	m.isUnusableDrained = slices.ContainsFunc(m.unusable, func(n *snapshot.Node) bool { return capacityOf(n).terminatingPods > 0 })
+	m.findGPUModels()
 }
 
 func (m *Model) notableIndex(n *snapshot.Node) (at int, found bool) {
@@ -292,6 +303,7 @@ func (m *Model) add(n *Node) *Node {
 		milliGPU:     n.Allocatable.MilliGPU,
 		milliCPU:     n.Allocatable.MilliCPU,
 		gpuMemory:    n.GPUMemory,
+		gpuModel:     n.GPUModel,
 		availability: n.Availability,
 		refusedBind:  n.RefusedBind,
 	}
@@ -427,6 +439,7 @@ func (m *Model) unplace(p *snapshot.Pod, n *Node, mayDrop bool) {
 		c.shared = withPod(c.shared, p, m.placementOf(p).GPUGroups, request, -1)
 		c.freePods += holders - len(c.shared)
 	}
+	m.countPlacement(p, n, -1)
 	m.changePlacement(snapshot.PlannedChange{Pod: p, DropsNode: mayDrop && c.freePods == n.FreePods()}, n, c)
 }
 
@@ -439,6 +452,9 @@ func (m *Model) Fill(n *Node) {
 
 // Evict marks the capacity of a bound pod as Terminating. If sign is -1, it takes the eviction back.
 func (m *Model) Evict(p *snapshot.Pod, sign int) {
+	if m.ModelQuotas != nil {
+		m.ModelQuotas.CountEviction(p, int64(sign))
+	}
 	n := m.ByName[p.Node]
 	if n == nil { // The node accepts no pods, so the freed capacity cannot be used.
 		return

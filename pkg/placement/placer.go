@@ -16,6 +16,9 @@ type placer struct {
 	gang     *snapshot.Gang // It is nil if the gang no longer exists.
 	err      error
 
+	// onOneModel has the result of modelConstraints.
+	onOneModel []*snapshot.TopologyConstraint
+
 	// isContested is set when there is evidence that the pods get in each other's way. Only then do further rounds of
 	// attempts follow.
 	isContested bool
@@ -40,9 +43,10 @@ type choicePoint struct {
 
 func (m *Model) newPlacer(pods []*snapshot.Pod, s Search) *placer {
 	s.pods = pods
+	g := m.gangOf(pods[0], &s)
 	return &placer{
 		Model: m, explorer: explorer{journal: m.journal}, search: s,
-		pods: pods, gang: m.gangOf(pods[0], &s),
+		pods: pods, gang: g, onOneModel: m.modelConstraints(g, pods),
 	}
 }
 
@@ -124,11 +128,12 @@ func (p *placer) gpuConstraints() []*snapshot.TopologyConstraint {
 	if p.gang == nil || p.search.AnyDomain || !slices.ContainsFunc(p.pods, snapshot.OneZone.Covers) {
 		return nil
 	}
+	constraints := p.gang.GPUConstraints()
 	// A purchase prefers one zone even for a gang with its own topology, so it has to compare whole zones.
 	if p.gang.Topology != nil && !p.gang.SingleZone && p.search.UpTo == Purchased {
-		return append(p.gang.GPUConstraints(), snapshot.PreferablyOneZone)
+		constraints = append(constraints, snapshot.PreferablyOneZone)
 	}
-	return p.gang.GPUConstraints()
+	return slices.Insert(constraints, 0, p.onOneModel...)
 }
 
 // placeWithin chooses a region for each of the given gang-wide constraints, and then places all pods.

@@ -70,6 +70,6 @@ func (m *Model) alternatives(p *snapshot.Pod, s *Search, fullest *Node) (nodes [
 			}
 		}
 	}
-	slices.SortFunc(nodes, compareNodes)
+	slices.SortFunc(nodes, func(a, b *Node) int { return compareFor(p, a, b) })
 	return nodes
 }

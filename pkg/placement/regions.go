@@ -68,7 +68,7 @@ func (s *Search) HasTopology() bool {
 	return len(s.regions) > 0 && slices.ContainsFunc(s.regions, func(r region) bool { return r.depth > 0 && !r.constraint.OnlyGPUPods })
 }
 
-// excludesBucket reports whether a pod is kept off all nodes that have the zone and the instance type of a node.
+// excludesBucket reports whether a pod is kept off all nodes that have the zone, the instance type and the GPU model of a node.
 func (s *Search) excludesBucket(p *snapshot.Pod, n *Node) bool {
 	for k := range s.regions {
 		if r := &s.regions[k]; r.depth > 0 && r.constraint.OnlyGPUPods && r.excludesGPUPod(p, n.Node) {
@@ -80,24 +80,28 @@ func (s *Search) excludesBucket(p *snapshot.Pod, n *Node) bool {
 
 func (r *region) excludesGPUPod(p *snapshot.Pod, n *snapshot.Node) bool {
 	key, isKnown := gpuDomainOf(n, r.constraint)
-	return p.Request.MilliGPU > 0 && isKnown && key != r.keys[0]
+	return r.constraint.Covers(p) && isKnown && key != r.keys[0]
 }
 
-// gpuDomainOf returns the domain of a node for a constraint of GPU pods. A node whose zone is unknown may be in any.
+// gpuDomainOf returns the domain of a node for a constraint of GPU pods. A node whose zone or model is unknown may be in any.
 func gpuDomainOf(n *snapshot.Node, c *snapshot.TopologyConstraint) (key string, isKnown bool) {
-	if c == snapshot.OneInstanceType {
+	switch {
+	case c == snapshot.OneInstanceType:
 		return n.InstanceType(), true
+	case c.IsOneModel:
+		return n.GPUModel, n.GPUModel != ""
 	}
 	return n.Zone, n.Zone != ""
 }
 
-// gpuDomain summarizes the nodes of one zone or one instance type. The nodes are counted bucket by bucket, because nearly every gang
+// gpuDomain summarizes the nodes of one zone, instance type or GPU model. The nodes are counted bucket by bucket, because nearly every gang
 // prefers a single zone, and choosing that zone must be fast.
 type gpuDomain struct {
 	key          string
 	free, unpaid int64 // These are thousandths of GPUs. The unpaid ones are on nodes that could be terminated.
 	forGrowth    int64 // These could be bought for the pods that the gang may get later.
 	canGrow      bool
+	modelPrice   snapshot.Dollars // This is for the cheapest model with free GPUs.
 }
 
 // gpuRegions returns the zones or instance types to try for the GPU pods of a demand. A gang that already has GPU pods gets their zone
@@ -129,9 +133,11 @@ func (p *placer) gpuRegions(d demand) (regions []region) {
 func (p *placer) newGPURegions(d demand, isBuying bool) (regions []region) {
 	c, need, later := d.constraint, int64(0), growth{}
 	for _, pod := range d.pods {
-		need += leastGPUs(pod)
+		if c.Covers(pod) {
+			need += leastGPUs(pod)
+		}
 	}
-	if c.Required > 0 {
+	if c.Required > 0 && !c.IsOneModel { // Elastic pods may mix.
 		later = growthOf(p.gang, d)
 	}
 	domains := p.gpuDomains(c, later)
@@ -143,9 +149,10 @@ func (p *placer) newGPURegions(d demand, isBuying bool) (regions []region) {
 	slices.SortStableFunc(domains, func(a, b gpuDomain) int {
 		return cmp.Or(cmp.Compare(room(b), room(a)), cmp.Compare(min(b.free, need), min(a.free, need)),
 			cmp.Compare(min(b.free-b.unpaid, need), min(a.free-a.unpaid, need)),
-			cmp.Compare(min(warm[b.key], need), min(warm[a.key], need)), cmp.Compare(a.free, b.free))
+			cmp.Compare(min(warm[b.key], need), min(warm[a.key], need)), cmp.Compare(a.free, b.free),
+			compareModelPrices(a.modelPrice, b.modelPrice))
 	})
-	areEqual := len(domains) > 1 && c != snapshot.OneInstanceType && p.onlyBuysInEqualZones()
+	areEqual := len(domains) > 1 && c != snapshot.OneInstanceType && !c.IsOneModel && p.onlyBuysInEqualZones()
 	for k, o := range domains {
 		if o.free >= need || o.canGrow || c.Required > 0 {
 			isCramped := isBuying && later.count > 0 && room(o) < room(domains[0])
@@ -187,6 +194,9 @@ func (p *placer) gpuDomains(c *snapshot.TopologyConstraint, later growth) (domai
 			o := add(b.nodes.At(0).Node)
 			if o.free += b.freeGPUs; b.isBilled {
 				o.unpaid += b.freeGPUs
+			}
+			if b.freeGPUs > 0 {
+				o.modelPrice = cheaperModel(o.modelPrice, b.nodes.At(0).GPUModelPrice)
 			}
 		}
 	}

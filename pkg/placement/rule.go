@@ -9,6 +9,7 @@ import (
 type Rule struct {
 	Kind    RuleKind
 	Zone    string    // For OtherZone, this is the zone of the gang.
+	Model   string    // For OtherModel, this is the GPU model of the subgroup.
 	DrainAt time.Time // For Outlasts, this is when the node is drained.
 	Part    int64     // For NoPartFree, this is the part of each GPU that the pod needs, in thousandths.
 	GPUs    int       // For NoPartFree, this is the number of GPUs that the pod needs.
@@ -21,6 +22,7 @@ type RuleKind int
 const (
 	OtherInstanceType RuleKind = iota + 1 // The gang's other GPU pods use a different instance type.
 	OtherZone                             // The gang's other GPU pods are in a different zone.
+	OtherModel                            // The other pods of the subgroup have a different GPU model.
 	Outlasts                              // The gang may still be running when the node is drained.
 	TooManyPods                           // The node cannot run any more pods.
 	OnlyPartsFree                         // Only parts of shared GPUs are free, and the pod needs whole GPUs.

@@ -118,7 +118,7 @@ func (m *Model) PlaceSome(pods []*snapshot.Pod, s Search) (placed int, err error
 		return 0, nil
 	}
 	p := m.newPlacer(pods, s)
-	if p.gang == nil || s.AnyDomain || !p.gang.RequiresDomain() {
+	if p.gang == nil || s.AnyDomain || (!p.gang.RequiresDomain() && p.onOneModel == nil) {
 		placed = p.placeInOrder(pods)
 		return placed, p.err
 	}

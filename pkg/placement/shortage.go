@@ -105,10 +105,10 @@ func (m *Model) HomeDomain(g *snapshot.Gang, c *snapshot.TopologyConstraint) str
 	return ""
 }
 
-// atHome confines a search to the zone and the instance type that the pod's gang is required to stay in.
+// atHome confines a search to the zone, the instance type and the GPU model that the pod's gang is required to stay in.
 func (m *Model) atHome(p *snapshot.Pod, s Search) Search {
 	if g := m.gangOf(p, &s); g != nil {
-		for _, c := range g.GPUConstraints() {
+		for _, c := range append(g.GPUConstraints(), m.modelConstraints(g, []*snapshot.Pod{p})...) {
 			if keys := m.gpuHome(g, c, nil); c.Required > 0 && len(keys) > 0 {
 				s.regions = append(s.regions, region{constraint: c, depth: 1, keys: keys})
 			}

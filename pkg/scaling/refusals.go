@@ -1,6 +1,8 @@
 package scaling
 
 import (
+	"cmp"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
@@ -39,6 +41,7 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 			r.Outlasts = p.outlasts(*o)
 			r.WastesGPUs = IsForAutoscaler(p.Snapshot, p.Nodes, pods[0]) || p.cheaperGroup(pods[0], *o, &placement.Search{}) != ""
 			r.Mismatch, _ = p.Nodes.FitsEmpty(pods[0], o.Template) // The decision has already reported any error.
+			r.Mismatch = cmp.Or(r.Mismatch, p.modelMismatch(pods[0], o.Template))
 		}
 		suits := r.Resource == snapshot.NumDimensions && r.Mismatch == "" && !r.Outlasts && !r.WastesGPUs
 		if suits {
@@ -53,6 +56,14 @@ func (p *Purchase) Refusals(pods []*snapshot.Pod, except *snapshot.NodeGroup) (r
 		}
 	}
 	return refusals
+}
+
+// modelMismatch says why a pod may not have the GPU model of a node, or returns "" if it may.
+func (p *Purchase) modelMismatch(pod *snapshot.Pod, n *snapshot.Node) string {
+	if kept, someStay := p.gang.KeptModel(p.gang.Group(pod.Group), nil); someStay && n.GPUModel != "" && n.GPUModel != kept {
+		return "the other pods have the GPU model " + kept
+	}
+	return p.Nodes.ModelRefusal(p.gang, pod, n)
 }
 
 // RefusedVCPUs returns how many vCPUs some equal pods need on the nodes of an offer, or 0 unless their quota has refused those nodes.

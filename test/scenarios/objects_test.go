@@ -202,6 +202,7 @@ type queueSpec struct {
 
 	MaxMonthlyCost string `json:"maxMonthlyCost,omitempty"` // the annotation
 	IdlePolicy     string `json:"idlePolicy,omitempty"`     // the annotation
+	GPUModels      string `json:"gpuModels,omitempty"`      // the annotation
 
 	ReclaimMinRuntime *metav1.Duration `json:"reclaimMinRuntime,omitempty"`
 	PreemptMinRuntime *metav1.Duration `json:"preemptMinRuntime,omitempty"`
@@ -221,6 +222,7 @@ func (f queueSpec) queue() *queuev2.Queue {
 	q.Name = f.Name
 	for key, value := range map[string]string{
 		v1alpha1.ScalingAnnotation: f.Scaling, v1alpha1.MaxMonthlyCostAnnotation: f.MaxMonthlyCost, v1alpha1.IdlePolicyAnnotation: f.IdlePolicy,
+		v1alpha1.GPUModelsAnnotation: f.GPUModels,
 	} {
 		if value != "" {
 			metav1.SetMetaDataAnnotation(&q.ObjectMeta, key, value)

@@ -23,6 +23,7 @@ const (
 	FitsElsewhere   Ground = "FitsElsewhere"
 	LowerPriority   Ground = "LowerPriority"
 	OverGPUQuota    Ground = "OverGPUQuota"
+	OverModelQuota  Ground = "OverModelQuota" // Its queue was over its quota for the model of its GPUs.
 	OverOtherQuota  Ground = "OverOtherQuota" // Its queue was over its quota of CPUs or memory.
 	ParentOverQuota Ground = "ParentOverQuota"
 	QueueMissing    Ground = "QueueMissing"

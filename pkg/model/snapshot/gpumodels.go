@@ -1,6 +1,9 @@
 package snapshot
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // ModelQuota is what a queue says about the GPUs of one model. The amounts are thousandths of GPUs, or Unlimited.
 type ModelQuota struct {
@@ -41,4 +44,48 @@ func FormatGPUsOfModel(milli int64, model string) string {
 		return FormatGPUs(milli)
 	}
 	return strings.Replace(FormatGPUs(milli), " ", " "+model+" ", 1)
+}
+
+// WantsOneModel reports whether the minimum of a subgroup should get GPUs of one model, because all of its pods would wait for the slowest.
+// The workers of a Ray service answer requests independently.
+func (g *Gang) WantsOneModel(grp *Subgroup) bool {
+	isRayService := g.StaysUp && g.Kind == "RayCluster"
+	return grp != nil && grp.wholeMinimum() > 1 && !isRayService
+}
+
+// wholeMinimum includes the workers without which the gang goes on for now.
+func (grp *Subgroup) wholeMinimum() int {
+	if grp.Workers != nil {
+		return max(grp.Min, grp.Workers.FormerMinimum)
+	}
+	return grp.Min
+}
+
+// KeptModel returns the model that a subgroup has to keep when some of its pods, which may be running, get new places. It is empty if the
+// other pods are enough for the minimum, if the subgroup has several models already, or if the program survives the loss of a worker. If no
+// pod stays, the subgroup may also change to another model as a whole.
+func (g *Gang) KeptModel(grp *Subgroup, placing []*Pod) (model string, someStay bool) {
+	if !g.WantsOneModel(grp) || g.StaysUp || g.survivesLossOfWorker() {
+		return "", false
+	}
+	staying := 0
+	for _, p := range g.Members {
+		switch {
+		case p.Group != grp.Name || p.Terminating || p.GPUModel == "":
+			continue
+		case model != "" && p.GPUModel != model:
+			return "", false
+		case p.Node != "" && !slices.Contains(placing, p):
+			staying++
+		}
+		model = p.GPUModel
+	}
+	if staying >= grp.wholeMinimum() {
+		return "", false
+	}
+	return model, staying > 0
+}
+
+func (g *Gang) survivesLossOfWorker() bool {
+	return g.Ray.Program.ToleratesLoss || g.GoesOnBelowMinimum()
 }

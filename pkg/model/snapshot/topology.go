@@ -18,8 +18,10 @@ type TopologyConstraint struct {
 	Required  int      // Required is how many of the Levels must be equal on the nodes of all pods.
 	Preferred int      // Preferred is how many of the Levels should be equal if possible.
 
-	// OnlyGPUPods is true for a constraint outside of the tree, which covers all pods of the gang that request GPUs.
+	// OnlyGPUPods is true for a constraint outside of the tree, which covers the pods of the gang that request GPUs.
 	OnlyGPUPods bool
+	// IsOneModel is true if it keeps those of its Subgroup on one GPU model.
+	IsOneModel bool
 }
 
 // Root returns the constraint of the whole gang.
@@ -33,7 +35,7 @@ func (c *TopologyConstraint) Root() *TopologyConstraint {
 // Covers reports whether the constraint applies to a pod of its gang.
 func (c *TopologyConstraint) Covers(p *Pod) bool {
 	if c.OnlyGPUPods {
-		return p.Request.MilliGPU > 0
+		return p.Request.MilliGPU > 0 && (!c.IsOneModel || p.Group == c.Subgroup)
 	}
 	for o := p.Topology; o != nil; o = o.Parent {
 		if o.Subgroup == c.Subgroup {
@@ -66,6 +68,11 @@ var (
 	PreferablyOneZone = &TopologyConstraint{Levels: []string{corev1.LabelTopologyZone}, Preferred: 1, OnlyGPUPods: true}
 	OneInstanceType   = &TopologyConstraint{Levels: []string{corev1.LabelInstanceTypeStable}, Required: 1, OnlyGPUPods: true}
 )
+
+// OneModelFor returns the constraint that keeps the pods of a subgroup on one GPU model.
+func OneModelFor(subgroup string) *TopologyConstraint {
+	return &TopologyConstraint{Subgroup: subgroup, Levels: []string{"GPU model"}, Required: 1, OnlyGPUPods: true, IsOneModel: true}
+}
 
 // GPUConstraints returns the constraints for the GPU pods of the gang. One zone is preferred by default, unless the
 // gang has a topology of its own.

@@ -30,6 +30,7 @@ var groundClauses = map[snapshot.Ground]string{
 	snapshot.FitsElsewhere:   ", because its pods fit elsewhere",
 	snapshot.LowerPriority:   ", because it had a lower priority",
 	snapshot.OverGPUQuota:    ", because its own queue was over its GPU quota",
+	snapshot.OverModelQuota:  ", because its own queue was over its quota for that GPU model",
 	snapshot.OverOtherQuota:  ", because its own queue was over its quota of CPUs or memory",
 	snapshot.ParentOverQuota: ", because a parent of its own queue was over its quota",
 	snapshot.QueueMissing:    ", because its own queue did not exist",

@@ -22,12 +22,14 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
 // Decision is the state of a finished decision. An Explainer only reads it.
 type Decision struct {
 	Snapshot *snapshot.Snapshot
 	Queues   *queue.Tree
+	Quotas   *quota.Accounts
 	Nodes    *placement.Model
 	Victims  *preempt.Index
 	Market   *scaling.Market // Market is nil if there are no node groups.

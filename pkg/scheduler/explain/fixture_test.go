@@ -11,6 +11,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
@@ -43,6 +44,7 @@ func newFixture() *fixture {
 	f.x = New(Decision{
 		Snapshot: &snapshot.Snapshot{Now: noon, Gangs: []*snapshot.Gang{train.Gang}, Nodes: []*snapshot.Node{f.node}},
 		Queues:   queues,
+		Nodes:    &placement.Model{},
 		Victims:  &preempt.Index{},
 	})
 	f.addRunningPod()

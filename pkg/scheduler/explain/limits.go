@@ -20,6 +20,9 @@ func queueSetting(l *queue.Exceeded) message.Text {
 	if l.Quota {
 		field = "quota"
 	}
+	if l.Model != "" {
+		return message.Format("the %s for %s in the annotation capmgr.io/gpu-models of %s", field, l.Model, message.Queue(l.Queue.Name))
+	}
 	return message.Format("spec.resources.%s.%s of %s", l.Resource, field, message.Queue(l.Queue.Name))
 }
 
@@ -53,30 +56,41 @@ func (x *Explainer) allowPurchasesAdvice(l *limits.Exceeded) message.Text {
 
 // limitText says which limit of a queue is in the way. alone is true if the gang exceeds it without any other work.
 func limitText(l *queue.Exceeded, alone bool) message.Text {
-	d, amount, used := l.Resource, l.Resource.FormatAmount(l.Used), message.Text{}
-	if d == snapshot.CPU { // The limit may be printed in thousandths, so a bare number would be ambiguous.
-		amount = d.Format(l.Used)
+	amount, used := l.Resource.FormatAmount(l.Used), message.Text{}
+	if l.Resource == snapshot.CPU { // The limit may be printed in thousandths, so a bare number would be ambiguous.
+		amount = l.Format(l.Used)
 	}
-	use := plan.Fact{Kind: plan.FactUseOfLimit, Of: l.Queue.Name, Resource: d, Amount: l.Used}
 	switch {
 	case alone:
 	case l.Quota:
-		use.Kind = plan.FactUseOfQuota
-		used = use.In(message.Plain(", and already use " + amount))
+		used = limitFact(l, plan.FactUseOfQuota, l.Queue.Name, l.Used, ", and already use "+amount)
 	default:
-		used = use.In(message.Plain(" and already uses " + amount))
+		used = limitFact(l, plan.FactUseOfLimit, l.Queue.Name, l.Used, " and already uses "+amount)
 	}
-	return message.Format("it needs %s, but %s%s", amountText(plan.FactGangRequest, "", d, l.Requested), queueAllowanceText(l), used)
+	return message.Format("it needs %s, but %s%s", limitedAmount(l, plan.FactGangRequest, "", l.Requested), queueAllowanceText(l), used)
+}
+
+// limitedAmount prints an amount of what a limit of a queue restricts.
+func limitedAmount(l *queue.Exceeded, kind plan.FactKind, of string, amount int64) message.Text {
+	return limitFact(l, kind, of, amount, l.Format(amount))
+}
+
+// limitFact marks a text as a fact about a limit. Facts are about totals, so the text for a GPU model stays plain.
+func limitFact(l *queue.Exceeded, kind plan.FactKind, of string, amount int64, text string) message.Text {
+	if l.Model != "" {
+		return message.Plain(text)
+	}
+	return plan.Fact{Kind: kind, Of: of, Resource: l.Resource, Amount: amount}.In(message.Plain(text))
 }
 
 // queueAllowanceText says how much the limit or the quota of a queue allows.
 func queueAllowanceText(l *queue.Exceeded) message.Text {
 	whose := message.Queue(l.Queue.Name)
 	if l.Quota {
-		allowed := amountText(plan.FactQuota, l.Queue.Name, l.Resource, l.Allowed)
+		allowed := limitedAmount(l, plan.FactQuota, l.Queue.Name, l.Allowed)
 		return message.Format("non-preemptible workloads may use at most the quota of %s, which is %s", whose, allowed)
 	}
-	return message.Format("%s is limited to %s", whose, amountText(plan.FactLimit, l.Queue.Name, l.Resource, l.Allowed))
+	return message.Format("%s is limited to %s", whose, limitedAmount(l, plan.FactLimit, l.Queue.Name, l.Allowed))
 }
 
 // exceededLimitCause describes the limit that keeps nodes from being bought. Finding its users reads all nodes, which is worth the

@@ -92,7 +92,7 @@ func unavailableSteps(u *scaling.Unavailable) (action, advice message.Text) {
 // gang leaves too little of the limit.
 func (x *Explainer) untilWithinLimit(r *facts.Result) message.Text {
 	l := r.Limit
-	if r.Item != nil && r.Item.Unit != nil && l.Resource.Of(x.usedBy(r.Item.Gang))+l.Requested > l.Allowed {
+	if r.Item != nil && r.Item.Unit != nil && x.useOfLimit(l, r.Item.Gang)+l.Requested > l.Allowed {
 		return message.Plain("It starts when the limit is raised, because the workload would exceed it even if no other ran")
 	}
 	return message.Format("It starts when other workloads of %s end", message.Queue(l.Queue.Name))
@@ -245,7 +245,7 @@ func (x *Explainer) unknownEndText(o *facts.Outcome) message.Text {
 	var where message.Text
 	switch r := &o.Result; r.Reason {
 	case plan.WaitingForQuota:
-		if users := x.usersOf(r.Limit.Queue)[r.Limit.Resource]; len(users) > 0 {
+		if users := x.largestUsersOf(r.Limit); len(users) > 0 {
 			largest = users[0].gang
 		}
 	case plan.NoNodeFits:
@@ -327,7 +327,7 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 		if q := x.Queues.ByName[g.Queue]; q == nil || !q.IsBelow(l.Queue) || (l.Quota && !g.NonPreemptible) {
 			continue
 		}
-		excess -= l.Resource.Of(g.Allocated)
+		excess -= l.Of(g.Running)
 		if excess <= 0 {
 			return g
 		}

@@ -179,6 +179,8 @@ func ruleText(o *placement.Obstacle) string {
 		return "its GPU pods must share an instance type"
 	case placement.OtherZone:
 		return "its GPU pods must share a zone, and these nodes are outside of " + r.Zone
+	case placement.OtherModel:
+		return "its other pods have the GPU model " + r.Model
 	case placement.Outlasts:
 		return outlastsText(r.DrainAt)
 	case placement.TooManyPods:

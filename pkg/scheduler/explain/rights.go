@@ -152,7 +152,8 @@ func (x *Explainer) protectionOn(full *placement.Obstacle, user *gang.Info, item
 		return protectionFrom(user, item.Gang)
 	}
 	team := x.Queues.ByName[user.Queue]
-	if team == nil || !preempt.SharesProtect(x.Queues, x.Snapshot.Now, user, item, full.Resource, x.Snapshot.Node(full.Nearest)) {
+	shares := preempt.Cluster{Now: x.Snapshot.Now, Queues: x.Queues, Quotas: x.Quotas, Nodes: x.Nodes}
+	if team == nil || !shares.SharesProtect(user, item, full.Resource, x.Snapshot.Node(full.Nearest)) {
 		return unprotected
 	}
 	switch _, theirs := queue.Branches(x.Queues.ByName[item.Gang.Queue], team); {

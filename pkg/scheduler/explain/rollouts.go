@@ -18,7 +18,7 @@ func (x *Explainer) addRollout(g *gang.Info, l *queue.Exceeded, s *plan.Status) 
 	}
 	own, replacesOthers := l.Requested, false
 	for other := range x.Queues.ByName[g.Queue].Gangs {
-		if used := l.Resource.Of(other.Allocated); used > 0 && other.RootOwner.UID == g.RootOwner.UID {
+		if used := l.Of(other.Running); used > 0 && other.RootOwner.UID == g.RootOwner.UID {
 			own += used
 			replacesOthers = replacesOthers || (!other.Created.After(g.Created) && other.Revision() != g.Revision())
 		}

@@ -243,7 +243,7 @@ func (x *Explainer) evictionOrErrorText(r *facts.Result) message.Text {
 		return message.Format("capmgr is evicting %s to make room for it", victimsText(r))
 	case r.Reason == plan.WaitingForPreemption && r.Limit != nil:
 		return message.Format("it needs %s, and is waiting for evicted pods of %s to terminate",
-			amountText(plan.FactGangRequest, "", r.Limit.Resource, r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
+			limitedAmount(r.Limit, plan.FactGangRequest, "", r.Limit.Requested), message.Queue(r.Limit.Queue.Name))
 	case r.Terminating:
 		return limitText(r.Limit, false).Then("That includes pods that are terminating")
 	}
@@ -279,6 +279,7 @@ func (x *Explainer) capacityCause(r *facts.Result) (c cause) {
 	default:
 		c.text = message.Plain("there is no free capacity for more than the requested replicas")
 	}
+	c.text = message.Sentences(c.text, x.modelText(r))
 	return c
 }
 

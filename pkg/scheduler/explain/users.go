@@ -86,7 +86,7 @@ func (x *Explainer) usedBy(g *gang.Info) snapshot.Resources {
 func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 	var uses []message.Text
 	var protections []protection
-	for _, u := range x.usersOf(l.Queue)[l.Resource] {
+	for _, u := range x.largestUsersOf(l) {
 		if u.used*10 < l.Used || (l.Quota && !u.gang.NonPreemptible) { // The quota limits only non-preemptible work.
 			continue
 		}
@@ -95,7 +95,7 @@ func (x *Explainer) usersText(l *queue.Exceeded, g *gang.Info) message.Text {
 			name = u.gang.Ref().Mention()
 			key = name.String()
 		}
-		amount := amountText(plan.FactUseOfGang, key, l.Resource, u.used)
+		amount := limitedAmount(l, plan.FactUseOfGang, key, u.used)
 		if x.isOnlyPromised(u.gang) {
 			uses = append(uses, message.Format("%s promised to %s", amount, name))
 		} else {

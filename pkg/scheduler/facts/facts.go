@@ -143,7 +143,7 @@ func (r *Result) Obstacle() plan.Obstacle {
 		o.ScalingLimit, o.IsBesideEmptyNodes = u.Limit.ID(), r.Nodes.WithheldNodes() > 0
 	}
 	if l := r.Limit; l != nil && !r.Holds && !r.Terminating {
-		o.Limit = plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, Allowed: l.Allowed}
+		o.Limit = plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, Allowed: l.Allowed, GPUModel: l.Model}
 	}
 	if refused := r.Unavailable.Refused(); refused != nil {
 		o.RefusedNodeGroup = refused.Group.Name

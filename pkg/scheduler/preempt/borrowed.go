@@ -16,6 +16,9 @@ func (s *search) isCoveredByQuota(v *Victim) bool {
 	if team == nil || s.moves() || s.isAboutStake || s.NeedsRoom || (s.fullQueue != nil && team.IsBelow(s.fullQueue)) {
 		return false
 	}
+	if s.modelRightsOver(v).isOwed {
+		return false
+	}
 	above := team.Working().MilliGPU - team.Quota.Of(snapshot.GPU)
 	if below := v.Request.MilliGPU - above; above <= 0 || below <= above || above > s.uselessGPUs(team) || s.isJudgedLater(v) {
 		return false

@@ -8,6 +8,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // cost orders victims, and sets of victims. Its terms are compared in order, and the first difference decides.
@@ -141,6 +142,7 @@ func (c Cluster) TakesQuota(g *gang.Info, victims []*Victim) bool {
 	for _, v := range victims {
 		if !c.Victims.IsEvicted(v.Pods[0]) {
 			c.countEviction(v, 1)
+			c.assumeModelsEvicted(v, 1)
 		}
 	}
 	s := c.newSearch(Preemptor{Gang: g})
@@ -149,11 +151,18 @@ func (c Cluster) TakesQuota(g *gang.Info, victims []*Victim) bool {
 
 // queuesBelowQuota counts the queues of a victim that are left with less than their GPU quota once they have lost some more thousandths of
 // GPUs. Only the queues count that compete with the preemptor's, and a move takes nothing from them.
-func (s *search) queuesBelowQuota(v *Victim, more int64) (n int64) {
+func (s *search) queuesBelowQuota(v *Victim, more int64) int64 {
 	if v.Request.MilliGPU == 0 || v.IsUnused() || s.moves() {
 		return 0
 	}
-	for q := s.Queues.ByName[v.Gang.Queue]; q != nil && !s.own.IsBelow(q); q = q.Parent {
+	return countBelowQuota(s.Queues.ByName[v.Gang.Queue], s.own, more) + weightOfModels*s.modelsBelowQuota(v, more)
+}
+
+// weightOfModels makes the quota for a model count for more than all totals. Its borrowers have to give way even within their total.
+const weightOfModels = 1 << 10
+
+func countBelowQuota(victim, preemptor *queue.Queue, more int64) (n int64) {
+	for q := victim; q != nil && !preemptor.IsBelow(q); q = q.Parent {
 		if q.Working().MilliGPU-more < q.Quota.Of(snapshot.GPU) {
 			n++
 		}

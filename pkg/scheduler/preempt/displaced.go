@@ -17,6 +17,7 @@ func (c Cluster) Displaced(v *Victim) []*Victim {
 	if !c.Victims.IsEvicted(v.Pods[0]) {
 		c.Victims.mark(v, 1)
 		c.countEviction(v, 1)
+		c.assumeModelsEvicted(v, 1)
 	}
 	c.RequeueAt = func(time.Time) {}
 	s := c.newSearch(Preemptor{Gang: v.Gang, Pods: v.Pods, Request: v.Request})

@@ -12,6 +12,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
 var now = time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
@@ -81,6 +82,7 @@ func (f fixture) cluster() preempt.Cluster {
 		c.Victims.Sort()
 	}
 	c.Nodes.Update(f.Snapshot, nil)
+	c.Quotas = quota.New(j, c.Queues, c.Nodes, nil, nil)
 	c.Queues.Begin(c.Nodes.Total)
 	return c
 }

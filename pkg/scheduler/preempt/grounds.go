@@ -36,6 +36,8 @@ func (c Cluster) GroundOf(v *Victim, g *gang.Info, isMoved bool) snapshot.Ground
 	switch gpus := snapshot.GPU.Only(v.Gang.Allocated); {
 	case wasOver(team, gpus):
 		return snapshot.OverGPUQuota
+	case c.hasBorrowedModel(v):
+		return snapshot.OverModelQuota
 	case wasOver(branch, gpus):
 		return snapshot.ParentOverQuota
 	case wasOver(team, v.Request):
@@ -49,10 +51,10 @@ func (c Cluster) GroundOf(v *Victim, g *gang.Info, isMoved bool) snapshot.Ground
 }
 
 // SharesProtect reports whether quotas and fair shares keep an item from taking a resource on a node from a gang of another queue.
-func SharesProtect(queues *queue.Tree, now time.Time, user *gang.Info, item *queue.Item, resource snapshot.Dimension, n *snapshot.Node) bool {
-	c := Cluster{Now: now, Queues: queues, Victims: &Index{}, RequeueAt: func(time.Time) {}}
-	s := c.newSearch(Preemptor{Gang: item.Gang, Request: item.Request})
+func (c Cluster) SharesProtect(user *gang.Info, item *queue.Item, resource snapshot.Dimension, n *snapshot.Node) bool {
+	c.Victims, c.RequeueAt = &Index{}, func(time.Time) {}
+	s := c.newSearch(Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request})
 	contested := resource.Only(item.Request)
 	contested.MilliGPU = item.Request.MilliGPU
-	return !s.mayReclaim(&Victim{Gang: user, Whole: true, Request: user.Allocated}, contest{contested, n.Allocatable.MilliGPU > 0})
+	return !s.mayReclaim(&Victim{Gang: user, Pods: user.Running, Whole: true, Request: user.Allocated}, contest{contested, n.Allocatable.MilliGPU > 0})
 }

@@ -1,6 +1,7 @@
 package preempt
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -12,11 +13,16 @@ import (
 // evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible.
 func (s *search) evictForLimits() bool {
 	for {
-		exceeded := s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated)
+		exceeded := s.exceeded()
 		if exceeded == nil {
 			return true
 		}
 		victim := s.victimFor(exceeded)
+		if victim == nil && exceeded.Model != "" { // Room in another model may do as well.
+			for _, other := range s.Quotas.ExceededModels(s.Gang, s.Pods, queue.Allocated)[1:] {
+				victim = cmp.Or(victim, s.victimFor(other))
+			}
+		}
 		if victim == nil {
 			return false
 		}
@@ -29,8 +35,7 @@ func (s *search) evictForLimits() bool {
 // the limited resource comes first, and then a queue that is above its share of anything else that the preemptor requests.
 func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	helps := func(v *Victim) bool {
-		counts := (!exceeded.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(exceeded.Queue)
-		return counts && exceeded.Resource.Of(v.Request) > 0 && !slices.ContainsFunc(s.passedOver, v.isSame)
+		return s.makesRoomIn(exceeded, v) && !slices.ContainsFunc(s.passedOver, v.isSame)
 	}
 	for range s.rounds {
 		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
@@ -46,6 +51,11 @@ func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	return nil
 }
 
+func (s *search) makesRoomIn(limit *queue.Exceeded, v *Victim) bool {
+	counts := (!limit.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(limit.Queue)
+	return counts && limit.Of(v.Pods) > 0
+}
+
 // onlyLargestBorrowed narrows a choice to the victims that free most of what a limit lacks, and leave their queues their quota. It returns
 // the choice unchanged if there are none.
 func (s *search) onlyLargestBorrowed(exceeded *queue.Exceeded, accept func(*Victim) bool) func(*Victim) bool {
@@ -53,7 +63,7 @@ func (s *search) onlyLargestBorrowed(exceeded *queue.Exceeded, accept func(*Vict
 		if s.queuesBelowQuota(v, v.Request.MilliGPU) > 0 || !accept(v) {
 			return 0
 		}
-		return min(exceeded.Resource.Of(v.Request), exceeded.Used+exceeded.Requested-exceeded.Allowed)
+		return min(exceeded.Of(v.Pods), exceeded.Used+exceeded.Requested-exceeded.Allowed)
 	}
 	var most int64
 	for _, q := range s.index.queues {

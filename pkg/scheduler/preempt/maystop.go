@@ -18,6 +18,8 @@ type Stake struct {
 	Started time.Time
 	// IsGuarded is true if a PodDisruptionBudget protected the lost pods.
 	IsGuarded bool
+	// Lost has these pods.
+	Lost []snapshot.LostPod
 }
 
 // MayStop reports whether an item could stop a gang that used its stake. It asks the same rule as a search for victims, so a hold, a
@@ -28,18 +30,20 @@ func (c Cluster) MayStop(item *queue.Item, stake Stake) bool {
 		return false
 	}
 	defer c.Journal.Rollback(c.Journal.Checkpoint())
+	pod := &snapshot.Pod{Gang: g.ID, Request: stake.Request, GPUModel: c.modelAtStake(stake), Started: stake.Started, EvictionBlocked: stake.IsGuarded}
 	if !stake.IsCharged {
 		c.Queues.Charge(g, stake.Request)
+		c.Quotas.Charge(g, pod.GPUModel, stake.Request.MilliGPU)
 	}
 	isElastic := stake.IsCharged && g.HasMinimum
-	v := newVictim(g, []*snapshot.Pod{{Gang: g.ID, Request: stake.Request, Started: stake.Started, EvictionBlocked: stake.IsGuarded}}, !isElastic)
+	v := newVictim(g, []*snapshot.Pod{pod}, !isElastic)
 	v.isOutage = v.Whole && g.StaysUp
 
 	contested := item.Request
 	if contested.MilliGPU > 0 && stake.Request.MilliGPU > 0 {
 		contested = snapshot.GPU.Only(contested)
 	}
-	s := c.newSearch(Preemptor{Gang: item.Gang, Request: item.Request})
+	s := c.newSearch(Preemptor{Gang: item.Gang, Pods: item.Pods, Request: item.Request})
 	s.isAboutStake = true
 	if g.Place.IsHeld && !g.HasMinimum {
 		s.lost = stake.Request

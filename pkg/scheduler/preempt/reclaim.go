@@ -29,32 +29,31 @@ func (s *search) mayReclaim(v *Victim, c contest) bool {
 		return false
 	}
 	defer s.Journal.Rollback(s.Journal.Checkpoint())
-	s.Queues.Evict(v.Gang, s.takenFrom(v.Gang), -1)
+	for _, taken := range s.victims {
+		if taken.Gang == v.Gang {
+			s.Queues.Evict(v.Gang, taken.Request, -1)
+			s.assumeModelsEvicted(taken, -1)
+		}
+	}
 	return s.isBeyondShare(v, c.Resources)
 }
 
 func hasGPUs(g *gang.Info) bool { return g.Allocated.MilliGPU > 0 }
 
-// takenFrom returns what this search has evicted of a gang.
-func (s *search) takenFrom(g *gang.Info) (taken snapshot.Resources) {
-	for _, v := range s.victims {
-		if v.Gang == g {
-			taken = taken.Add(v.Request)
-		}
-	}
-	return taken
-}
-
 // isBeyondShare reports whether a victim uses contested resources that its queue has to give back in the current round.
 func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
-	if !s.hasToGiveBack(v.Gang.Queue, contested) {
+	var models modelRights
+	if contested.MilliGPU > 0 {
+		models = s.modelRightsOver(v)
+	}
+	if models.isProtected || (!models.isOwed && !s.hasToGiveBack(v.Gang.Queue, contested, !models.wouldBorrow)) {
 		return false
 	}
 	switch theirs := s.Queues.ByName[v.Gang.Queue]; {
 	case theirs == nil:
 	case v.Request.MilliGPU > 0 && s.wouldLoseTo(theirs):
 		return false
-	case s.round == onlyBorrowers && !s.exceeds(theirs, contested, theirs.Quota):
+	case s.round == onlyBorrowers && (models.teamOwns || (!models.isOwed && !s.exceeds(theirs, contested, theirs.Quota))):
 		s.hasSparedSome = true
 		return false
 	}
@@ -62,8 +61,9 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 }
 
 // hasToGiveBack reports whether another queue uses more than its share of the contested resources, and the preemptor is entitled to them.
-// A GPU quota entitles it to borrowed GPUs, whatever its shares of the other resources are.
-func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
+// A GPU quota entitles it to borrowed GPUs, whatever its shares of the other resources are. Unless hasQuota is true, only its fair share
+// counts.
+func (s *search) hasToGiveBack(name string, contested snapshot.Resources, hasQuota bool) bool {
 	own, other := queue.Branches(s.own, s.Queues.Of(name))
 	if own == nil || s.Gang.LacksQuota {
 		return false
@@ -72,6 +72,8 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	switch {
 	case s.Queues.ByName[name] == nil:
 		return fair || s.own.Guarantees(s.Request, own.Parent)
+	case !hasQuota:
+		quota = false
 	case s.exceeds(other, snapshot.GPU.Only(contested), other.Quota) && s.own.Guarantees(s.Request, own.Parent):
 		return true
 	}
@@ -107,7 +109,7 @@ func (s *search) isWithinGPUQuota(ancestor *queue.Queue) bool {
 // mayReclaimAny reports whether it is worth looking at the victims of another queue.
 func (s *search) mayReclaimAny(q *queueVictims) bool {
 	mayBlockGPUs := s.Nodes.GPUsFreeSoon > 0 && q.withoutGPUs > 0
-	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request)
+	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request, true) || s.isOwedAnyModelBy(q.name)
 }
 
 // hasNewLimit reports whether a queue has just got a limit below what it uses. Its shares fall with it, but it may be a mistake.

@@ -9,6 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
 // Cluster is the state of a decision in which victims are searched.
@@ -16,6 +17,7 @@ type Cluster struct {
 	Now     time.Time
 	Journal *journal.Journal
 	Queues  *queue.Tree
+	Quotas  *quota.Accounts
 	Nodes   *placement.Model
 	Victims *Index
 
@@ -31,6 +33,8 @@ type Cluster struct {
 	Grown func(*gang.Info) snapshot.Resources
 	// MayTakeOver reports whether the scaling limits let some pods of a gang have the nodes of a victim. If it is nil, they do.
 	MayTakeOver func(g *gang.Info, pods, victim []*snapshot.Pod) bool
+	// IsClosed reports whether a queue may not use a reserved node. If it is nil, all may.
+	IsClosed func(queue string, n *placement.Node) bool
 	// StopsGang is called when all running pods of a gang are evicted, and with false when that is taken back. It may be nil.
 	StopsGang func(g *gang.Info, isStopped bool)
 	// RequeueAt is called with the time at which a victim ceases to be protected.
@@ -124,7 +128,9 @@ type search struct {
 	largest          *snapshot.Pod           // This is the largest pod of the preemptor. It is nil until it is needed.
 	useless          map[*queue.Queue]int64  // This caches uselessGPUs.
 	takeOvers        map[takeOver]bool       // This caches limitsAllow.
-	priced           []pricedVictim          // cheapestFirst reuses this memory.
+	wished           []quota.Wish            // This caches wishes for the version wishedIn of the nodes.
+	wishedIn         uint64
+	priced           []pricedVictim // cheapestFirst reuses this memory.
 
 	clearedFor *snapshot.Pod // This is the last pod whose rivals were evicted from a whole domain.
 
@@ -149,6 +155,11 @@ const (
 
 func (c Cluster) newSearch(p Preemptor) search {
 	return search{Cluster: c, Preemptor: p, index: c.Victims, own: c.Queues.ByName[p.Gang.Queue]}
+}
+
+// exceeded returns a limit of a Queue that the preemptor exceeds, or nil.
+func (s *search) exceeded() *queue.Exceeded {
+	return s.Quotas.Exceeded(&queue.Item{Gang: s.Gang, Pods: s.Pods, Request: s.Request}, queue.Allocated)
 }
 
 func (s *search) moves() bool { return s.Preemptor.Victims == Movable }
@@ -327,7 +338,7 @@ func (s *search) isDisproportionate() bool {
 			}
 		}
 	}
-	isExempt := !s.moves() && s.own.Guarantees(s.Request, nil)
+	isExempt := !s.moves() && s.own.Guarantees(s.Request, nil) && (largest == nil || !s.modelRightsOver(largest).wouldBorrow)
 	if isExempt || evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) {
 		return false
 	}

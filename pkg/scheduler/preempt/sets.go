@@ -121,7 +121,7 @@ func (s *search) isAllowedOn(p needyPod, n *placement.Node, v *Victim) bool {
 	helps := v.frees(c.Resources)
 	// Free GPUs are of no use to the preemptor while a gang that borrows GPUs holds the CPUs that it also needs.
 	c.MilliGPU = s.Request.MilliGPU
-	return (helps || v.frees(c.Resources)) && s.hasRight(v, c)
+	return (helps || v.frees(c.Resources)) && s.mayGetNode(p.Pod, n, v) && s.hasRight(v, c)
 }
 
 // smallestSet returns a sufficient set of allowed victims on a node. If elastic replicas are not enough, it tries evicting their whole
@@ -178,7 +178,7 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 			break
 		}
 		chosen = with
-		s.charge(v) // Without this victim, its queue may be within its quota.
+		s.tryCharge(v) // Without this victim, its queue may be within its quota.
 	}
 	if len(set.victims) <= len(chosen) { // The right to a victim may have come from one that stays after all.
 		s.Journal.Rollback(checkpoint)
@@ -186,12 +186,18 @@ func (s *search) addUntilEnough(node string, allowed func(*Victim) bool, enough 
 			if !allowed(v) {
 				return victimSet{node: node}, v
 			}
-			s.charge(v)
+			s.tryCharge(v)
 		}
 	}
 	s.Journal.Rollback(checkpoint)
 	set.cost = s.costOfSet(set.victims)
 	return set, inTheWay
+}
+
+// tryCharge is like charge for a victim whose pods stay on their nodes. The caller has to roll back.
+func (s *search) tryCharge(v *Victim) {
+	s.charge(v)
+	s.assumeModelsEvicted(v, 1)
 }
 
 // smallerThan returns the first of some victims that competes with v for what their queue has to give back, and frees less. It returns nil

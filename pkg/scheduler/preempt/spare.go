@@ -6,7 +6,6 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/placement"
-	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // Victims are chosen pod by pod, so a later one may free enough to make an earlier one unnecessary. This file takes such
@@ -122,7 +121,7 @@ func (s *search) takeBack(v *Victim) {
 
 // stillFits reports whether the preemptor is within its limits, and whether its pods that have to move find places.
 func (s *search) stillFits(hasToMove func(*snapshot.Pod, *placement.Node) bool) (bool, error) {
-	if s.Queues.Exceeded(s.Gang, s.Request, queue.Allocated) != nil {
+	if s.exceeded() != nil {
 		return false, nil
 	}
 	ok, err := s.placeAgain(slices.DeleteFunc(slices.Clone(s.Pods), func(p *snapshot.Pod) bool {

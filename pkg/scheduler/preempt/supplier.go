@@ -152,6 +152,9 @@ func (s *search) isWithinQuota(v *Victim, team *queue.Queue, taken snapshot.Reso
 	if team == s.own {
 		return s.reclaimsFirst
 	}
+	if s.hasBorrowedModel(v) {
+		return false
+	}
 	if !hasGPUs(v.Gang) && s.Request.MilliGPU > 0 && team.Quota.MilliCPU == snapshot.Unlimited {
 		return false
 	}

@@ -12,6 +12,8 @@ import (
 type Exceeded struct {
 	Queue    *Queue
 	Resource snapshot.Dimension
+	// Model is empty unless only the GPUs of that model count.
+	Model string
 	// Quota is true if the quota is exceeded, and false if the limit is exceeded.
 	Quota bool
 	// Requested, Used and Allowed are in the units of snapshot.Resources.
@@ -19,6 +21,22 @@ type Exceeded struct {
 	// Used does not include the request.
 	Used    int64
 	Allowed int64
+}
+
+// Of returns how much some running pods count against the limit.
+func (e *Exceeded) Of(running []*snapshot.Pod) int64 {
+	if e.Model != "" {
+		return snapshot.GPUsOfModel(running, e.Model)
+	}
+	return e.Resource.Of(gang.Sum(running))
+}
+
+// Format prints an amount of the limited resource.
+func (e *Exceeded) Format(amount int64) string {
+	if e.Model != "" {
+		return snapshot.FormatGPUsOfModel(amount, e.Model)
+	}
+	return e.Resource.Format(amount)
 }
 
 // Usage says which of a queue's pods count against its limit in addition to a request.
@@ -40,7 +58,7 @@ const (
 // Exceeded returns the first limit that a request would exceed, checking the gang's queue and then its ancestors. It returns nil if the
 // request is within all limits.
 func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *Exceeded {
-	if g.Place.DespiteQueue { // It gets no more than it had.
+	if g.Place.DespiteQueue && t.Model == "" { // It gets no more than it had.
 		return nil
 	}
 	for q := t.ByName[g.Queue]; q != nil; q = q.Parent {

@@ -23,6 +23,8 @@ type Tree struct {
 	// Model is empty except in these trees. IsDivided is true if some queue has a quota for it.
 	Model     string
 	IsDivided bool
+	// OwnsModel reports whether an item can use a divided model within the quota of its queue. It may be nil.
+	OwnsModel func(*Item) bool
 	// HasMinRuntimes is true if any queue protects new work for some time.
 	HasMinRuntimes bool
 	// LastStarts has the time at which a pod was last bound in each leaf queue. Begin reads it.

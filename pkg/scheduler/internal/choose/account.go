@@ -48,7 +48,7 @@ func (pr *Promises) Release(g *gang.Info, pods []*snapshot.Pod) {
 func (pr *Promises) Exceeded(item *queue.Item) *queue.Exceeded {
 	defer pr.Journal.Rollback(pr.Journal.Checkpoint())
 	pr.Swap(item)
-	return pr.Queues.Exceeded(item.Gang, item.Request, queue.Allocated)
+	return pr.Quotas.Exceeded(item, queue.Allocated)
 }
 
 // MayStop is like preempt.Cluster.MayStop, for an item whose own promises still count for its queue.

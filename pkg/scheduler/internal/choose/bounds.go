@@ -24,7 +24,7 @@ type deficit struct {
 
 // deficitOf returns the deficit of an item whose pods have no place in the model.
 func (fi *Finder) deficitOf(item *queue.Item) deficit {
-	switch limit := fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); {
+	switch limit := fi.Quotas.Exceeded(item, queue.Allocated); {
 	case limit != nil:
 		return deficit{limit: limit}
 	case fi.isBeyondAllWays(item):

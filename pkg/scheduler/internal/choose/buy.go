@@ -25,7 +25,7 @@ func (fi *Finder) buy(item *queue.Item) facts.Result {
 		return facts.Result{}
 	}
 	// A gang that restarts counts against the limit itself until its new nodes are usable.
-	if limit := fi.Queues.Exceeded(item.Gang, item.Request, queue.AllocatedAndLeaving); limit != nil && item.Gang.RestartOf == nil {
+	if limit := fi.Quotas.Exceeded(item, queue.AllocatedAndLeaving); limit != nil && item.Gang.RestartOf == nil {
 		return awaitLimit(item, limit)
 	}
 	if fi.hasUnusedNodeFor(item) {
@@ -38,7 +38,7 @@ func (fi *Finder) buy(item *queue.Item) facts.Result {
 // canBuySoon reports whether a refused purchase only has to wait until leaving pods are gone, or unused nodes are terminated. It changes
 // nothing.
 func (fi *Finder) canBuySoon(item *queue.Item, refusal *facts.Result) bool {
-	if fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+	if fi.Quotas.Exceeded(item, queue.Allocated) != nil {
 		return false
 	}
 	if awaitsLeavingPods(refusal) {

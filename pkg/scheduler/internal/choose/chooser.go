@@ -83,11 +83,11 @@ func (ch *Chooser) Schedule(item *queue.Item) facts.Result {
 // way, it changes nothing and returns the reason.
 func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	checkpoint := ch.Journal.Checkpoint()
-	result := ch.take(item, within)
+	result := ch.takeUnmixed(item, within)
 	if ch.needsQuotaHolds(&result) {
 		ch.Journal.Rollback(checkpoint)
 		ch.addQuotaHolds()
-		result = ch.take(item, within)
+		result = ch.takeUnmixed(item, within)
 	}
 	if result.Holds || ch.Preemption.IsTrial() {
 		return result
@@ -272,7 +272,7 @@ func addRefusal(refusal, found *facts.Result) {
 func (ch *Chooser) Charge(item *queue.Item, found facts.Result) facts.Result {
 	placed := found.Placed
 	// Pods that are still terminating count against the limit. The item keeps its capacity, but is not bound until they are gone.
-	limit := ch.Queues.Exceeded(item.Gang, item.Request, queue.Everything)
+	limit := ch.Quotas.Exceeded(item, queue.Everything)
 	if found.Reason == plan.Running && limit != nil && item.Binds() {
 		found = awaitLimit(item, limit)
 		found.Holds = true

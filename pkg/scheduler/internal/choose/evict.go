@@ -186,7 +186,7 @@ func (fi *Finder) recordEvictions(g *gang.Info, victims []*preempt.Victim, reloc
 func (fi *Finder) evictOwnElastic(item *queue.Item) facts.Result {
 	before := fi.Victims.Evicted
 	victims := fi.Preemption.EvictElastic(item.Gang)
-	if len(victims) == 0 || fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+	if len(victims) == 0 || fi.Quotas.Exceeded(item, queue.Allocated) != nil {
 		return facts.Result{}
 	}
 	found := fi.Place(item, placement.Search{UpTo: placement.Terminating})

@@ -64,7 +64,7 @@ func (fi *Finder) exchangeUnused(item *queue.Item, victims []*preempt.Victim) fa
 	for _, v := range unused {
 		fi.Preemption.Stop(v)
 	}
-	if fi.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil || !fi.HoldRoom(item) {
+	if fi.Quotas.Exceeded(item, queue.Allocated) != nil || !fi.HoldRoom(item) {
 		fi.Journal.Rollback(checkpoint)
 		return facts.Result{}
 	}

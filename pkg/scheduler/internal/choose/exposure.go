@@ -40,7 +40,7 @@ func (ch *Chooser) exposesWorkTo(borrower *queue.Item) *gang.Info {
 	own := ch.Queues.Of(borrower.Gang.Queue)
 	var teams []*queue.Queue
 	for team := own; team != nil; team = team.Parent {
-		if team.BeginsToBorrow() {
+		if ch.Quotas.BeginsToBorrow(team) {
 			teams = append(teams, team)
 		}
 	}

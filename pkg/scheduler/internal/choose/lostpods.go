@@ -80,6 +80,7 @@ func (pr *Promises) count(l *lostPods, sign int) {
 		return
 	}
 	pr.Queues.Charge(l.Holder(), l.open.Request().Times(int64(sign)))
+	pr.Quotas.CountLost(l.Holder(), l.open, int64(sign))
 	if pr.Market != nil {
 		pr.Market.Limits.CountLost(l.open, sign)
 	}
@@ -145,6 +146,7 @@ func (pr *Promises) mayTake(item *queue.Item, l *lostPods) bool {
 func (l *lostPods) stake() preempt.Stake {
 	return preempt.Stake{
 		Gang: l.Holder(), Request: l.Held.Request(), IsCharged: !l.isLifted, Started: l.Held.StartedAt, IsGuarded: l.Held.IsGuarded,
+		Lost: l.Held.Pods,
 	}
 }
 

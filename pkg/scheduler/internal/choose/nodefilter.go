@@ -213,7 +213,7 @@ func (nf *NodeFilter) shunEmptyOnDemand(item *queue.Item, roles map[string]spotR
 	if len(pods) == 0 || !nf.rules.PrefersNodes(item.Gang) || nf.keepsNodesWarm(item.Gang) || nf.IsTruncated() {
 		return false
 	}
-	if nf.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil { // The item has to stop other work in any case.
+	if nf.Quotas.Exceeded(item, queue.Allocated) != nil { // The item has to stop other work in any case.
 		return false
 	}
 	if nf.promises.KeepsDestinations(item.Gang) { // It would not buy Spot nodes, but return to the node that it was to leave.

@@ -234,7 +234,7 @@ func (hs *Holds) tryAfter(item *queue.Item, ending []*gang.Info) facts.Result {
 		}
 		hs.Queues.Release(g, freed)
 	}
-	if limit := hs.Queues.Exceeded(item.Gang, item.Request, queue.Allocated); limit != nil {
+	if limit := hs.Quotas.Exceeded(item, queue.Allocated); limit != nil {
 		return facts.Result{Limit: limit}
 	}
 	own, _ := hs.Divide(item)
@@ -247,7 +247,7 @@ func (hs *Holds) tryAfter(item *queue.Item, ending []*gang.Info) facts.Result {
 			return r
 		}
 	}
-	return facts.Result{Holds: hs.Queues.Of(item.Gang.Queue).Guarantees(item.Request, nil)} // It can then reclaim its capacity.
+	return facts.Result{Holds: hs.Quotas.Guarantees(item, nil)} // It can then reclaim its capacity.
 }
 
 // limitingQueue returns the queue in whose limit a result lacks room, or nil if there is none.
@@ -267,7 +267,11 @@ func (hs *Holds) usesLimitOf(refusal, found *facts.Result) bool {
 		return false
 	}
 	if l := refusal.Limit; l != nil {
-		return l.Resource.Of(found.Item.Request) > 0 && (!l.Quota || found.Item.Gang.NonPreemptible)
+		isOfModel := func(c snapshot.PlannedChange) bool {
+			return c.Pod.Request.MilliGPU > 0 && snapshot.IsModel(c.Node.GPUModel, l.Model)
+		}
+		counts := l.Resource.Of(found.Item.Request) > 0 && (l.Model == "" || slices.ContainsFunc(found.Placed, isOfModel))
+		return counts && (!l.Quota || found.Item.Gang.NonPreemptible)
 	}
 	return slices.ContainsFunc(found.Placed, func(c snapshot.PlannedChange) bool {
 		return refusal.Unavailable.Limit.Covers(hs.Snapshot.NodeGroup(c.Node.Group))
@@ -279,6 +283,7 @@ func (hs *Holds) highestLimit(q *queue.Queue) *queue.Queue {
 	top := q
 	for p := q.Parent; p != nil; p = p.Parent {
 		hasLimit := max(p.Limit.MilliGPU, p.Limit.MilliCPU, p.Limit.Memory) != snapshot.Unlimited
+		hasLimit = hasLimit || slices.ContainsFunc(p.GPUModels, func(m snapshot.ModelQuota) bool { return m.Limit != snapshot.Unlimited })
 		for l := range limits.SettingsOf(hs.Snapshot, p.Path[:1]) {
 			limitsNodes := slices.ContainsFunc(hs.Snapshot.NodeGroups, func(g *snapshot.NodeGroup) bool { return l.LimitsNodesOf(g.Name) })
 			hasLimit = hasLimit || (limitsNodes && l.Source != limits.InDefaults)

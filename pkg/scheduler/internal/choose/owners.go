@@ -36,7 +36,7 @@ func (ch *Chooser) needsQuotaHolds(found *facts.Result) bool {
 	if !ch.lacksQuotaHolds || !found.Holds || ch.Preemption.IsTrial() {
 		return false
 	}
-	return found.Item.Request.MilliGPU > 0 && ch.Queues.Of(found.Item.Gang.Queue).BorrowsGPUs(nil)
+	return found.Item.Request.MilliGPU > 0 && ch.Quotas.BorrowsGPUs(found.Item)
 }
 
 // addQuotaHolds adds a hold for each owner. The owners are tried one after the other, so that no two of them count on the same GPUs.
@@ -104,7 +104,7 @@ func (ch *Chooser) HarmsOwner(buyer *queue.Item) bool {
 func (ch *Chooser) wouldYieldToOwner(found *facts.Result) bool {
 	item, victims := found.Item, found.AllVictims()
 	isReclaimed := func(v *preempt.Victim) bool { return v.Gang.Queue != item.Gang.Queue && !v.IsUnused() }
-	if found.Relocated || !slices.ContainsFunc(victims, isReclaimed) || ch.Queues.Of(item.Gang.Queue).Guarantees(item.Request, nil) {
+	if found.Relocated || !slices.ContainsFunc(victims, isReclaimed) || ch.Quotas.Guarantees(item, nil) {
 		return false
 	}
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
@@ -167,7 +167,7 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Promises.Swap(item)
 	q := ch.Queues.Of(item.Gang.Queue)
-	isWithinQuota := item.Request.MilliGPU > 0 && !item.Gang.LacksQuota && q.Guarantees(item.Request, q.Parent)
+	isWithinQuota := item.Request.MilliGPU > 0 && !item.Gang.LacksQuota && ch.Quotas.Guarantees(item, q.Parent)
 	return isWithinQuota && !ch.isServed(item) && ch.Rules.Blocked(item) == nil
 }
 

@@ -122,7 +122,7 @@ func (pc *Pricer) priceOf(c *comparison, w rules.Way, found *facts.Result) price
 func (pc *Pricer) reclaimsQuota(item *queue.Item, w rules.Way, found *facts.Result) bool {
 	q := pc.Queues.Of(item.Gang.Queue)
 	isOwn := func(v *preempt.Victim) bool { return v.Gang.Queue == q.Name && !v.IsUnused() }
-	return w.StopsWork() && w.UpTo == placement.Terminating && !slices.ContainsFunc(found.Victims, isOwn) && q.Guarantees(item.Request, q.Parent)
+	return w.StopsWork() && w.UpTo == placement.Terminating && !slices.ContainsFunc(found.Victims, isOwn) && pc.Quotas.Guarantees(item, q.Parent)
 }
 
 // costOfShortage returns what an item loses by a shortage: its wait for the cheaper nodes or, if it does not wait, the surcharge. Whoever

@@ -23,7 +23,7 @@ func (s *State) RefusalOfQueue(g *gang.Info) *facts.Result {
 		}
 		return nil
 	}
-	if limit := s.Queues.Exceeded(g, g.Minimum, queue.Nothing); limit != nil {
+	if limit := s.Quotas.Exceeded(&queue.Item{Gang: g, Pods: g.Missing, Request: g.Minimum}, queue.Nothing); limit != nil {
 		return &facts.Result{Reason: ReasonOf(limit), Limit: limit}
 	}
 	return nil
@@ -52,7 +52,7 @@ func (s *State) forgiveSlips(loss snapshot.Loss, gangs []*gang.Info) {
 		}
 		return isCovered
 	}
-	lost := loss.Request()
+	lost := loss
 	for k, g := range gangs {
 		if g.Queue != loss.Admission.Queue || !restores(g.Lacking()) {
 			continue
@@ -73,8 +73,9 @@ func (s *State) forgiveSlips(loss snapshot.Loss, gangs []*gang.Info) {
 }
 
 // loweredLimit returns the limit that has no room for lost pods although nothing has taken their room, or nil if there is none.
-func (s *State) loweredLimit(g *gang.Info, lost snapshot.Resources) *facts.Result {
-	if limit := s.Queues.Exceeded(g, lost, queue.Staying); limit != nil {
+func (s *State) loweredLimit(g *gang.Info, lost snapshot.Loss) *facts.Result {
+	limit := cmp.Or(s.Queues.Exceeded(g, lost.Request(), queue.Staying), s.Quotas.ExceededByAmounts(g, lost.GPUsOfModel, queue.Staying))
+	if limit != nil {
 		return &facts.Result{Reason: ReasonOf(limit), Limit: limit}
 	}
 	return nil

@@ -90,12 +90,18 @@ func (s *State) whyNotReadmitted(g *snapshot.Gang) *facts.Result {
 		}
 	}
 	s.Queues.Release(admitted, admitted.Allocated)
+	for _, p := range admitted.Running {
+		s.Quotas.Charge(admitted, p.GPUModel, -p.Request.MilliGPU)
+	}
 	for _, v := range s.Snapshot.Losses { // The gang can wait where it is, unlike the successors of the queue's lost pods.
 		if v.Admission.Queue == g.Queue && g.Queue != admitted.Queue {
 			s.Queues.Charge(asked, v.Untaken().Request())
+			s.Quotas.CountLost(asked, v.Untaken(), 1)
 		}
 	}
-	if limit := s.Queues.Exceeded(asked, asked.Allocated.Add(asked.MissingRequest), queue.Allocated); limit != nil {
+	runsOn := func(model string) int64 { return snapshot.GPUsOfModel(asked.Running, model) }
+	total := s.Queues.Exceeded(asked, asked.Allocated.Add(asked.MissingRequest), queue.Allocated)
+	if limit := cmp.Or(total, s.Quotas.ExceededByAmounts(asked, runsOn, queue.Allocated)); limit != nil {
 		return &facts.Result{Reason: ReasonOf(limit), Limit: limit}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/preempt"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
 // State is the model of the cluster. It is kept between decisions, and updates only what has changed, so a decision after a single event
@@ -25,6 +26,7 @@ type State struct {
 	// Journal records the changes that the current decision has made to the model.
 	Journal   *journal.Journal
 	Queues    *queue.Tree
+	Quotas    *quota.Accounts
 	Nodes     *placement.Model
 	Victims   *preempt.Index
 	Occupancy limits.Occupancy
@@ -112,13 +114,14 @@ func (s *State) Update(snap *snapshot.Snapshot) {
 		func(g *snapshot.Gang) snapshot.GangID { return g.ID }, s.removeGang, s.addGang)
 	s.forgetSpotChoices(snap.NodeGroups)
 	s.Snapshot, s.Readmitted, s.NotReadmitted, s.Slips = snap, nil, nil, nil
+	s.Nodes.Update(snap, scaling.Upcoming(snap))
+	s.Quotas = quota.New(s.Journal, s.Queues, s.Nodes, s.Gangs, snap.Losses)
 	if len(snap.Admissions) > 0 || len(snap.MissingQueues) > 0 {
 		s.checkRunning()
 	}
 	s.requireAllWorkers()
 	s.KeptPlaces = s.findKeptPlaces()
 	s.Victims.Sort()
-	s.Nodes.Update(snap, scaling.Upcoming(snap))
 	s.Queues.LastStarts, s.Queues.UserStarts, s.Queues.Now = snap.LastStarts, snap.UserStarts, snap.Now
 	s.Queues.SetPastUsage(cmp.Or(snap.PastUsage, &snapshot.PastUsage{}).Allocation, snap.KValue)
 	s.Queues.SetAbsent(absentRequests(s.KeptPlaces))

@@ -87,6 +87,7 @@ func New(s *cluster.State) *Decision {
 		Now:       d.Now,
 		Journal:   s.Journal,
 		Queues:    s.Queues,
+		Quotas:    s.Quotas,
 		Nodes:     s.Nodes,
 		Victims:   s.Victims,
 		Scheduled: d.Scheduled,

@@ -63,18 +63,30 @@ func (d *Decision) NodesOf(g *gang.Info, changes []snapshot.PlannedChange) (node
 
 // HasBoughtForRestart reports whether a gang below its minimum is waiting for nodes that its running pods keep it from using.
 func (d *Decision) HasBoughtForRestart(g *gang.Info) bool {
-	if !g.IsRestartable() || !g.WasComplete || !g.RequiresDomain() {
+	if !g.IsRestartable() || !g.WasComplete {
 		return false
 	}
-	bought := 0
+	bought, changesModel := 0, false
 	for _, b := range d.Snapshot.CapacityRequests {
 		for _, part := range b.Nodes {
 			if b.Gang == g.ID && d.Purchases[g.ID] != nil {
-				bought += part.Count
+				bought, changesModel = bought+part.Count, changesModel || d.hasOtherModel(d.Snapshot.NodeGroup(part.Group), g)
 			}
 		}
 	}
-	return bought > len(g.Missing) && slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool { return !d.Victims.IsEvicted(p) })
+	isForAllPods := changesModel || (g.RequiresDomain() && bought > len(g.Missing))
+	return isForAllPods && slices.ContainsFunc(g.Running, func(p *snapshot.Pod) bool { return !d.Victims.IsEvicted(p) })
+}
+
+// hasOtherModel reports whether a node group, which may be nil, has a GPU model that no missing pod of a gang can have beside the others.
+func (d *Decision) hasOtherModel(group *snapshot.NodeGroup, g *gang.Info) bool {
+	if group == nil || group.Template == nil || group.Template.GPUModel == "" || g.MissingRequest.MilliGPU == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(g.Missing, func(p *snapshot.Pod) bool {
+		kept, someStay := g.KeptModel(g.Group(p.Group), nil)
+		return p.Request.MilliGPU > 0 && (!someStay || kept == group.Template.GPUModel)
+	})
 }
 
 // UpsetsSpread reports whether a purchase has to wait until some other gangs have started on their own new nodes. An empty node in

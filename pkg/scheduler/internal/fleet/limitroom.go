@@ -115,7 +115,7 @@ func (kp *keeper) roomForFirst() (*facts.Result, scaling.Room) {
 // roomFor returns the room that lets a waiting item buy its nodes, either for all of its pods or for those that get no victim.
 func (kp *keeper) roomFor(r *facts.Result, empty []scaling.EmptyNode) (room scaling.Room, ok bool) {
 	// An item that fits on no node is told so even if it exceeds its queue's limit, but new nodes alone would not let it start.
-	if r.Unavailable != nil && kp.Queues.Exceeded(r.Item.Gang, r.Item.Request, queue.Allocated) == nil {
+	if r.Unavailable != nil && kp.Quotas.Exceeded(r.Item, queue.Allocated) == nil {
 		own, _ := kp.Divide(r.Item)
 		checkpoint := kp.Journal.Checkpoint()
 		if room, _ = kp.TrialPurchase(r.Item.Gang).MakeRoom(own.Pods, empty); len(room.Freed) > 0 {

@@ -41,7 +41,7 @@ func (ru *Rules) ObstacleOf(item *queue.Item, needsAll bool) *facts.Result {
 	if item.Unit == nil {
 		var limit *queue.Exceeded
 		if knowsMinimum(g) {
-			limit = ru.Queues.Exceeded(g, g.Minimum, queue.Nothing)
+			limit = ru.Quotas.Exceeded(&queue.Item{Gang: g, Pods: item.Pods, Request: g.Minimum}, queue.Nothing)
 		}
 		switch {
 		case limit != nil && limit.Quota:

@@ -25,7 +25,7 @@ func New(d *decision.Decision) *Rules {
 	d.Preemption.MayPreempt = func(g *gang.Info, pods []*snapshot.Pod) bool { return ru.MayPreempt(&queue.Item{Gang: g, Pods: pods}) }
 	if d.Market != nil {
 		d.Starts = d.Market.LimitStarts(&limitsView{Accounts: ru.Accounts})
-		d.Preemption.MayTakeOver = d.Starts.AllowsEviction
+		d.Preemption.MayTakeOver, d.Preemption.IsClosed = d.Starts.AllowsEviction, d.Starts.IsClosed
 	}
 	return ru
 }
@@ -146,7 +146,7 @@ func AwaitsAutoscalerFirst(item *queue.Item) bool {
 // MayAskAutoscaler reports whether an item may cause new nodes now. The same rules apply as for a purchase.
 func (ru *Rules) MayAskAutoscaler(item *queue.Item) bool {
 	g := item.Gang
-	if ru.AutoscalerWaits.Of(g, item.Unit).TimedOut || ru.Queues.Exceeded(g, item.Request, queue.AllocatedAndLeaving) != nil {
+	if ru.AutoscalerWaits.Of(g, item.Unit).TimedOut || ru.Quotas.Exceeded(item, queue.AllocatedAndLeaving) != nil {
 		return false
 	}
 	return ru.Budgets.Spent(g.Queue) == nil || ru.Accounts.IsExempt(g, item.Unit, limits.SpentBudget)

@@ -48,7 +48,7 @@ func (rs *reserver) placedSoon(item *queue.Item) leftOverCapacity {
 	fits := func(accept func(*placement.Node) bool) bool {
 		return rs.finder.Place(item, placement.Search{UpTo: placement.Terminating, Accept: accept}).Holds
 	}
-	if rs.Queues.Exceeded(item.Gang, item.Request, queue.Allocated) != nil {
+	if rs.Quotas.Exceeded(item, queue.Allocated) != nil {
 		return nil
 	}
 	// An empty node would be billed until then, so it is reserved only if the ending gangs leave too little.

@@ -38,6 +38,7 @@ func New(ch *choose.Chooser, tu *turns.Turns) *Writer {
 	d.Explainer = explain.New(explain.Decision{
 		Snapshot:       d.Snapshot,
 		Queues:         d.Queues,
+		Quotas:         d.Quotas,
 		Nodes:          d.Nodes,
 		Victims:        d.Victims,
 		Market:         d.Market,

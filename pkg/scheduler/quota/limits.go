@@ -1,0 +1,119 @@
+package quota
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+)
+
+// Exceeded returns a limit of a queue that an item would exceed, whichever nodes it gets. It returns nil if there is none.
+func (a *Accounts) Exceeded(item *queue.Item, usage queue.Usage) *queue.Exceeded {
+	if total := a.queues.Exceeded(item.Gang, item.Request, usage); total != nil || item.Request.MilliGPU == 0 {
+		return total
+	}
+	return cmp.Or(a.ExceededModels(item.Gang, item.Pods, usage)...)
+}
+
+// ExceededModels returns the limits for models that together leave too little room for some pods, the nearest first. More room in any of
+// them would help. It returns nil if the pods may fit.
+func (a *Accounts) ExceededModels(g *gang.Info, pods []*snapshot.Pod, usage queue.Usage) []*queue.Exceeded {
+	if !a.HasModels() {
+		return nil
+	}
+	defer a.journal.Rollback(a.journal.Checkpoint())
+	demands := a.demandsOf(g, pods)
+	for _, d := range demands {
+		if d.isPlaced {
+			a.Charge(g, d.models[0], -d.milliGPU)
+		}
+	}
+	for _, d := range demands {
+		if limits := a.lackingRoom(g, d.models, confinedTo(d.models, demands), usage); limits != nil {
+			return limits
+		}
+	}
+	return nil
+}
+
+// confinedTo returns the thousandths of GPUs that some demands cannot get outside of some models.
+func confinedTo(models []string, demands []demand) (milliGPU int64) {
+	for _, d := range demands {
+		if !slices.ContainsFunc(d.models, func(model string) bool { return !slices.Contains(models, model) }) {
+			milliGPU += d.milliGPU
+		}
+	}
+	return milliGPU
+}
+
+// lackingRoom returns the limits of some models if they have too little room together, and nil otherwise.
+func (a *Accounts) lackingRoom(g *gang.Info, models []string, milliGPU int64, usage queue.Usage) (limits []*queue.Exceeded) {
+	var room int64
+	for _, model := range models {
+		limit := a.exceededOn(g, model, milliGPU, usage)
+		if limit == nil {
+			return nil
+		}
+		if !slices.ContainsFunc(limits, func(o *queue.Exceeded) bool { return o.Model == limit.Model }) {
+			limits, room = append(limits, limit), room+max(0, limit.Allowed-limit.Used)
+		}
+	}
+	if room >= milliGPU {
+		return nil
+	}
+	slices.SortStableFunc(limits, func(x, y *queue.Exceeded) int {
+		return cmp.Or(cmp.Compare(min(y.Allowed, milliGPU), min(x.Allowed, milliGPU)), cmp.Compare(y.Allowed-y.Used, x.Allowed-x.Used))
+	})
+	return limits
+}
+
+// exceededOn returns the limit that thousandths of GPUs of a node's model would exceed, or nil if there is none.
+func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage queue.Usage) *queue.Exceeded {
+	for t := range a.treesOf(model) {
+		if g.Place.DespiteQueue && a.losses[g.ReplacedBy()].GPUsOfModel(t.Model) > 0 { // It gets no more than it had.
+			continue
+		}
+		if limit := a.exceededIn(t, g, milliGPU, usage); limit != nil {
+			return limit
+		}
+	}
+	return nil
+}
+
+func (a *Accounts) exceededIn(t *queue.Tree, g *gang.Info, milliGPU int64, usage queue.Usage) *queue.Exceeded {
+	limit := t.Exceeded(g, gpus(milliGPU), usage)
+	if limit != nil {
+		limit.Queue, limit.Model = a.queues.ByName[limit.Queue.Name], t.Model
+	}
+	return limit
+}
+
+// ExceededByAmounts returns the limit that a gang would exceed with the thousandths of GPUs that a function gives for each named model, or
+// nil if there is none.
+func (a *Accounts) ExceededByAmounts(g *gang.Info, amountOf func(named string) int64, usage queue.Usage) *queue.Exceeded {
+	for _, t := range a.queues.Models {
+		if limit := a.exceededIn(t, g, amountOf(t.Model), usage); limit != nil {
+			return limit
+		}
+	}
+	return nil
+}
+
+// ExceededOnNode returns the limit for the model of a node that one more pod would exceed there, or nil if there is none.
+func (a *Accounts) ExceededOnNode(g *gang.Info, p *snapshot.Pod, n *snapshot.Node) *queue.Exceeded {
+	return a.exceededOn(g, n.GPUModel, p.RequestOn(n).MilliGPU, queue.Allocated)
+}
+
+// Refusal implements placement.ModelQuotas. Workloads of other teams may share the text, so it names no queue.
+func (a *Accounts) Refusal(g *snapshot.Gang, p *snapshot.Pod, n *snapshot.Node) string {
+	switch limit := a.ExceededOnNode(&gang.Info{Gang: g}, p, n); {
+	case limit == nil:
+		return ""
+	case limit.Quota:
+		return "non-preemptible work must stay within its queue's quota for " + limit.Model
+	default:
+		return "it would exceed its queue's limit for " + limit.Model
+	}
+}
