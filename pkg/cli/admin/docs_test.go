@@ -59,7 +59,8 @@ func TestSpotForOneTeam(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, recipe, _ := strings.Cut(string(page), "```yaml\n")
+	_, recipe, _ := strings.Cut(string(page), "## Let one team use Spot instances")
+	_, recipe, _ = strings.Cut(recipe, "```yaml\n")
 	recipe, _, _ = strings.Cut(recipe, "```")
 	p := startPlayground(t, playground.Options{})
 	p.write("config.yaml", recipe)
