@@ -177,10 +177,10 @@ func (i *Info) OnModel(named string) Info {
 // HasEvictedInVain reports whether so many evictions have not made room for the gang that it has to pause.
 func (i *Info) HasEvictedInVain() bool { return i.Preemptions >= maxPreemptions }
 
-// IsKeptWaiting reports whether a paused workload has no running pods. It then stays waiting even if it has run before, because that is
+// IsKeptWaiting reports whether a workload was paused while it waited. It then stays waiting even if it has run before, because that is
 // what its user has asked for. A replica is only a part of its workload, which may well be running.
-func (i *Info) IsKeptWaiting() bool {
-	return i.Pause != nil && len(i.Running) == 0 && !i.IsReplica() && i.RestartOf == nil
+func (i *Info) IsKeptWaiting(s *snapshot.Snapshot) bool {
+	return i.Pause != nil && !s.PausedWhileRunning[i.ReplacedBy()] && len(i.Running) == 0 && !i.IsReplica() && i.RestartOf == nil
 }
 
 // awaitsResume reports whether the next run of a suspended gang may get capacity. That normally waits until the old pods are gone, but the

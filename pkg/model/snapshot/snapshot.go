@@ -92,6 +92,8 @@ type Snapshot struct {
 	PastUsage *PastUsage
 	// ReplicaLosses has the time at which each non-preemptible service last lost a pod, if that was recent. The key is Gang.ReplacedBy.
 	ReplicaLosses map[string]time.Time
+	// PausedWhileRunning has the workloads that have had running pods since they got their own pause. The key is Gang.ReplacedBy.
+	PausedWhileRunning map[string]bool
 	// Losses is keyed by Gang.ReplacedBy.
 	Losses map[string]Loss
 	// MovedPods has the time of the move for each pod that has replaced a moved one within RestAfterMove. The key is its UID.

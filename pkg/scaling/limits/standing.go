@@ -37,7 +37,7 @@ const (
 	LostPods                             // The pods that other workloads have lost count against the limits.
 	Avoidance                            // Pods wait for better nodes than the ones that they could have now.
 	Pause                                // Nothing starts in a paused queue, and a paused workload does not grow.
-	OwnPause                             // A paused workload without running pods does not start.
+	OwnPause                             // A workload that was paused while it waited does not start.
 )
 
 // exemptions says from what each standing is free.

@@ -65,7 +65,7 @@ func (s *State) keepPlace(workload string, gangs []*gang.Info) *KeptPlace {
 			continue
 		}
 		slices.SortStableFunc(own.Pods, func(a, b snapshot.LostPod) int { return a.LostAt.Compare(b.LostAt) })
-		isHeld := now.Before(own.HeldUntil()) && g.PreemptedFor == "" && !g.IsKeptWaiting()
+		isHeld := now.Before(own.HeldUntil()) && g.PreemptedFor == "" && !g.IsKeptWaiting(s.Snapshot)
 		marked, needed := *g.Gang, gang.Sum(g.Lacking())
 		hasGrown := len(g.Running) == 0 && needed.Dominant().Of(needed) > needed.Dominant().Of(own.Request())
 		marked.Place.IsFirst, marked.Place.IsHeld = true, isHeld && !hasGrown

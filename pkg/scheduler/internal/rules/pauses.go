@@ -11,7 +11,7 @@ import (
 // Paused returns the result for new work of a paused workload or queue, and nil for anything else. The unit is nil for the minimum.
 func (ru *Rules) Paused(g *gang.Info, unit *gang.Unit) *facts.Result {
 	restriction := limits.Pause
-	if g.IsKeptWaiting() {
+	if g.IsKeptWaiting(ru.Snapshot) {
 		restriction = limits.OwnPause
 	}
 	q := ru.Queues.Of(g.Queue).PausedBy()
