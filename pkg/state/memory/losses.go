@@ -190,9 +190,15 @@ func (m *Memory) expireLosses(s *snapshot.Snapshot, now time.Time) {
 	maps.DeleteFunc(m.Losses, func(_ string, l *Loss) bool { return len(l.Pods) == 0 && now.Sub(l.DisturbedAt) > containers.LongRun })
 }
 
+// awaitsPods reports whether a gang still wants pods that it does not have. Workers without capacity have no pending pod, because capmgr
+// lowers the replicas of their group.
 func awaitsPods(g *snapshot.Gang) bool {
 	isInTransit := func(p *snapshot.Pod) bool { return !isRunning(p) }
-	return g.Ray.SuspendedByCapmgr || !g.BelowMinimumSince.IsZero() || slices.ContainsFunc(g.Members, isInTransit)
+	isLowered := func(grp snapshot.Subgroup) bool {
+		return grp.Workers != nil && grp.Workers.Replicas < grp.Workers.DesiredReplicas
+	}
+	return g.Ray.SuspendedByCapmgr || !g.BelowMinimumSince.IsZero() ||
+		slices.ContainsFunc(g.Members, isInTransit) || slices.ContainsFunc(g.Groups, isLowered)
 }
 
 // lossOf returns the record of a gang's workload, and creates it if necessary. Beyond maxLosses, a new record is not kept.
