@@ -56,7 +56,7 @@ func causeTexts(r *facts.Result) resultTexts {
 			advice:  message.Plain("Use another queue, or ask the queue's administrator to add the namespace to capmgr.io/allowed-namespaces"),
 		}
 	case facts.WorkloadPaused:
-		return pausedWorkloadTexts(g)
+		return pausedWorkloadTexts(g, q)
 	case facts.QueuePaused:
 		return pausedQueueTexts(q)
 	case facts.OtherScheduler:

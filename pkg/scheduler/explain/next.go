@@ -20,6 +20,8 @@ import (
 // nextSteps returns what capmgr does about a result, and what the user can do.
 func (x *Explainer) nextSteps(g *snapshot.Gang, r *facts.Result) (action, advice message.Text) {
 	switch {
+	case r.Reason == plan.Paused:
+		return x.pausedSteps(r)
 	case r.Cause != 0:
 		t := causeTexts(r)
 		return t.nextAction, t.advice

@@ -19,7 +19,7 @@ func (ru *Rules) Paused(g *gang.Info, unit *gang.Unit) *facts.Result {
 	case (g.Pause == nil && q == nil) || ru.Accounts.IsExempt(g, unit, restriction):
 		return nil
 	case g.Pause != nil:
-		return &facts.Result{Reason: plan.Paused, Cause: facts.WorkloadPaused, Gang: g}
+		return &facts.Result{Reason: plan.Paused, Cause: facts.WorkloadPaused, Gang: g, Queue: q}
 	}
 	return &facts.Result{Reason: plan.Paused, Cause: facts.QueuePaused, Gang: g, Queue: q}
 }
