@@ -1,7 +1,11 @@
 package gang
 
 import (
+	"cmp"
+
 	appsv1 "k8s.io/api/apps/v1"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // Revision returns a text that differs between the versions of a workload. Each version of a Deployment has its own ReplicaSet, while a
@@ -13,6 +17,49 @@ func (i *Info) Revision() string {
 		}
 	}
 	return i.Controller
+}
+
+// isOtherVersion reports whether another gang of the same service has a different version. Each cluster of a RayService has its own.
+func (i *Info) isOtherVersion(other *Info) bool {
+	return other.Revision() != i.Revision() || (i.Kind == "RayCluster" && other.ID != i.ID)
+}
+
+// Succeeds reports whether another gang of the same service is an earlier version that still has pods.
+func (i *Info) Succeeds(other *Info) bool {
+	hasPods := len(other.Running) > 0 || !other.Terminating.IsZero()
+	return hasPods && i.isOtherVersion(other) && !other.Created.After(i.Created)
+}
+
+// Outgrows reports whether the gang's version of a service would exceed a size with its minimum, or with a unit unless that is nil.
+// Older replicas and earlier units count as if they had started, so the answer does not depend on the order of a decision.
+//
+// The first replica of a service without running pods may have any size, because the service would otherwise be down.
+func (i *Info) Outgrows(allowed snapshot.ServiceSize, unit *Unit, relatives []*Info) bool {
+	var size snapshot.ServiceSize
+	add := func(pods []*snapshot.Pod) {
+		for _, p := range pods {
+			size = size.With(p.Request)
+		}
+	}
+	isFirst := unit == nil
+	for _, other := range relatives {
+		isFirst = isFirst && len(other.Running) == 0
+		if i.isOtherVersion(other) {
+			continue
+		}
+		add(other.Running)
+		if order := cmp.Or(other.Created.Compare(i.Created), cmp.Compare(other.ID, i.ID)); order <= 0 {
+			add(other.Missing)
+			isFirst = isFirst && (order == 0 || len(other.Missing) == 0)
+		}
+	}
+	if unit != nil {
+		for _, earlier := range i.Elastic[:min(unit.Order, len(i.Elastic))] {
+			add(earlier.Pods)
+		}
+		add(unit.Pods)
+	}
+	return !isFirst && size.Exceeds(allowed)
 }
 
 // Supersedes returns the earlier versions among the gangs of the same service, of which a rollout stops one for this gang. It returns nil

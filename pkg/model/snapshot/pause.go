@@ -23,3 +23,22 @@ func (p Pause) Quoted() string {
 	}
 	return `: "` + p.Text + `"`
 }
+
+// ServiceSize measures some pods of a service. It leaves out CPU and memory, so that a version that merely asks for more of these has not grown.
+type ServiceSize struct {
+	MilliGPU        int64 `json:"milliGPU,omitempty"`
+	PodsWithoutGPUs int   `json:"podsWithoutGPUs,omitempty"`
+}
+
+// With returns the size with one more pod.
+func (s ServiceSize) With(request Resources) ServiceSize {
+	if s.MilliGPU += request.MilliGPU; request.MilliGPU == 0 {
+		s.PodsWithoutGPUs++
+	}
+	return s
+}
+
+// Exceeds reports whether the size is larger than another one in any respect.
+func (s ServiceSize) Exceeds(other ServiceSize) bool {
+	return s.MilliGPU > other.MilliGPU || s.PodsWithoutGPUs > other.PodsWithoutGPUs
+}

@@ -94,6 +94,8 @@ type Snapshot struct {
 	ReplicaLosses map[string]time.Time
 	// PausedWhileRunning has the workloads that have had running pods since they got their own pause. The key is Gang.ReplacedBy.
 	PausedWhileRunning map[string]bool
+	// PausedServices has the size that each paused service had when its pause began. The key is the UID of Gang.RootOwner.
+	PausedServices map[string]ServiceSize
 	// Losses is keyed by Gang.ReplacedBy.
 	Losses map[string]Loss
 	// MovedPods has the time of the move for each pod that has replaced a moved one within RestAfterMove. The key is its UID.

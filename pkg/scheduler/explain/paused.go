@@ -41,6 +41,9 @@ func pausedQueueTexts(q *queue.Queue) resultTexts {
 // pausedSteps tells a paused gang if it could not start anyway, so that its user can repair that during the pause.
 func (x *Explainer) pausedSteps(r *facts.Result) (action, advice message.Text) {
 	t, g := causeTexts(r), r.Gang
+	if r.EnlargesService {
+		t.advice = t.advice.Then("The new version is larger than the service was when the pause began. To finish the update now, keep that size")
+	}
 	refusal := facts.RefusalIfNew(x.Snapshot, x.Queues, g)
 	if refusal == nil || len(g.Running) > 0 {
 		return t.nextAction, t.advice

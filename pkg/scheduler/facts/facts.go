@@ -57,6 +57,8 @@ type Result struct {
 	Awaited *gang.Info   // Awaited is the gang for which room is held.
 	Queue   *queue.Queue // Queue is the queue that Cause is about, if any.
 
+	EnlargesService bool // EnlargesService is true if a pause applies only because a new version is larger than the old one.
+
 	NextHold time.Time // NextHold is when room may be held again for a gang whose nodes the cloud has refused.
 
 	Claimants []string // Claimants has the queues that all claim to be the default queue of the namespace.

@@ -59,8 +59,9 @@ type Memory struct {
 	Working map[string]Working `json:"working,omitempty"`
 	// ReplicaLosses is the field of the same name in snapshot.Snapshot.
 	ReplicaLosses map[string]time.Time `json:"replicaLosses,omitempty"`
-	// PausedWhileRunning is the field of the same name in snapshot.Snapshot. The map is replaced and never modified.
-	PausedWhileRunning map[string]bool `json:"pausedWhileRunning,omitempty"`
+	// These are the fields of the same names in snapshot.Snapshot. The maps are replaced and never modified.
+	PausedWhileRunning map[string]bool                 `json:"pausedWhileRunning,omitempty"`
+	PausedServices     map[string]snapshot.ServiceSize `json:"pausedServices,omitempty"`
 
 	// These lists come from the last plan. They are replaced and never modified.
 	Promises        []snapshot.Promise        `json:"promises,omitempty"`

@@ -8,8 +8,8 @@ import (
 
 // ObservePauses records what was running when each pause began. It must follow AddLosses. intentOf takes the UID of an owner.
 func (m *Memory) ObservePauses(s *snapshot.Snapshot, intentOf func(uid string) Intent) {
-	m.PausedWhileRunning = m.pausedWhileRunning(s, intentOf)
-	s.PausedWhileRunning = m.PausedWhileRunning
+	m.PausedWhileRunning, m.PausedServices = m.pausedWhileRunning(s, intentOf), m.pausedServices(s)
+	s.PausedWhileRunning, s.PausedServices = m.PausedWhileRunning, m.PausedServices
 }
 
 func (m *Memory) pausedWhileRunning(s *snapshot.Snapshot, intentOf func(string) Intent) map[string]bool {
@@ -31,4 +31,33 @@ func (m *Memory) pausedWhileRunning(s *snapshot.Snapshot, intentOf func(string) 
 		return nil
 	}
 	return workloads
+}
+
+// pausedServices counts the pods that a service runs or has lost, unless its size is already known.
+func (m *Memory) pausedServices(s *snapshot.Snapshot) map[string]snapshot.ServiceSize {
+	sizes, isLossCounted := map[string]snapshot.ServiceSize{}, map[string]bool{}
+	for _, g := range s.Gangs {
+		if !g.IsReplica() || (g.Pause == nil && s.PausedBy(g.Queue) == nil) {
+			continue
+		}
+		service := g.RootOwner.UID
+		size, isKnown := m.PausedServices[service]
+		if !isKnown {
+			size = sizes[service]
+			for _, p := range runningOnlyIn(g, nil) {
+				size = size.With(p.Request)
+			}
+			if workload := g.ReplacedBy(); !isLossCounted[workload] {
+				isLossCounted[workload] = true
+				for _, p := range s.Losses[workload].Pods {
+					size = size.With(p.Request)
+				}
+			}
+		}
+		sizes[service] = size
+	}
+	if len(sizes) == 0 {
+		return nil
+	}
+	return sizes
 }

@@ -81,8 +81,8 @@ func (ac *Accounts) hasStanding(g *gang.Info, unit *gang.Unit, standing limits.S
 		return g.PreemptedFor == "" && loss.Admission.Queue == g.Queue && ac.isAmongSuccessors(g, unit, len(loss.Pods))
 	case limits.Continued: // An eviction may have counted as a failure, but preempted work has to queue again.
 		return isMinimum && g.HasRunBefore && g.PreemptedFor == "" && g.Restarts == 0
-	case limits.Rollout:
-		return g.IsReplica() && len(g.Supersedes(ac.Relatives(g))) > 0
+	case limits.Rollout: // A StatefulSet stops a pod before it creates the successor, so any other pod is an additional one.
+		return g.IsReplica() && g.RootOwner.Kind != "StatefulSet" && slices.ContainsFunc(ac.Relatives(g), g.Succeeds)
 	case limits.LostWithNode:
 		return ac.ReplacesLostPods(g, unit)
 	case limits.Vacated:

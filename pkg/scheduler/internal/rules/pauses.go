@@ -10,18 +10,31 @@ import (
 
 // Paused returns the result for new work of a paused workload or queue, and nil for anything else. The unit is nil for the minimum.
 func (ru *Rules) Paused(g *gang.Info, unit *gang.Unit) *facts.Result {
+	q := ru.Queues.Of(g.Queue).PausedBy()
+	if g.Pause == nil && q == nil {
+		return nil
+	}
 	restriction := limits.Pause
 	if g.IsKeptWaiting(ru.Snapshot) {
 		restriction = limits.OwnPause
 	}
-	q := ru.Queues.Of(g.Queue).PausedBy()
-	switch {
-	case (g.Pause == nil && q == nil) || ru.Accounts.IsExempt(g, unit, restriction):
+	isExempt := ru.Accounts.IsExempt(g, unit, restriction)
+	if isExempt && !ru.enlargesService(g, unit) {
 		return nil
-	case g.Pause != nil:
-		return &facts.Result{Reason: plan.Paused, Cause: facts.WorkloadPaused, Gang: g, Queue: q}
 	}
-	return &facts.Result{Reason: plan.Paused, Cause: facts.QueuePaused, Gang: g, Queue: q}
+	r := &facts.Result{Reason: plan.Paused, Cause: facts.QueuePaused, Gang: g, Queue: q, EnlargesService: isExempt}
+	if g.Pause != nil {
+		r.Cause = facts.WorkloadPaused
+	}
+	return r
+}
+
+// enlargesService reports whether pods would make their version of a service larger than the service was when its pause began. Standings
+// alone do not prevent that, because a rollout starts new pods before it stops old ones, which then count as lost.
+func (ru *Rules) enlargesService(g *gang.Info, unit *gang.Unit) bool {
+	size, isService := ru.Snapshot.PausedServices[g.RootOwner.UID]
+	alreadyRuns := g.RestartOf != nil || (unit == nil && len(g.Running) > 0)
+	return isService && !alreadyRuns && g.Outgrows(size, unit, ru.Accounts.Relatives(g))
 }
 
 // PausedEntirely returns the result of Paused if it applies to all pods that a gang lacks, and otherwise nil.
