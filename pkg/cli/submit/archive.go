@@ -129,15 +129,34 @@ func (b *limitedBuffer) Write(p []byte) (int, error) {
 	return b.content.Write(p)
 }
 
+// sizeInArchive returns the size of a file before compression, together with its two headers. Each of these has its name.
+func sizeInArchive(name string, f file) int64 {
+	const headers = 92
+	return f.info.Size() + headers + 2*int64(len(topDirectory+name))
+}
+
+// errTooLarge names the largest files. If a directory takes more room than these, leaving them out would not help, so it names that too.
 func errTooLarge(dir string, files map[string]file) error {
 	names := slices.SortedFunc(maps.Keys(files), func(a, b string) int {
 		return cmp.Or(cmp.Compare(files[b].info.Size(), files[a].info.Size()), cmp.Compare(a, b))
 	})
 	var largest []string
-	for _, name := range names[:min(5, len(names))] {
-		largest = append(largest, fmt.Sprintf("%s (%s)", name, sizeText(files[name].info.Size())))
+	var total, ofLargest int64
+	sizes, counts := map[string]int64{}, map[string]int{} // The keys are the directories at the top, and "." for the files there.
+	for k, name := range names {
+		size := sizeInArchive(name, files[name])
+		if total += size; k < 5 {
+			largest, ofLargest = append(largest, fmt.Sprintf("%s (%s)", name, sizeText(files[name].info.Size()))), ofLargest+size
+		}
+		top, _, _ := strings.Cut(path.Dir(name), "/")
+		sizes[top], counts[top] = sizes[top]+size, counts[top]+1
 	}
-	return fmt.Errorf("%s has %s to ship, but a Secret holds only %s after compression. The largest files are %s. "+
+	culprits := "The largest files are " + strings.Join(largest, ", ")
+	top := slices.MaxFunc(slices.Sorted(maps.Keys(sizes)), func(a, b string) int { return cmp.Compare(sizes[a], sizes[b]) })
+	if sizes[top] > ofLargest {
+		culprits = fmt.Sprintf("The largest part is %s/ with %s (%s). %s", top, counted(counts[top], "file"), sizeText(sizes[top]), culprits)
+	}
+	return fmt.Errorf("%s has %s to ship, which take %s with their names, but a Secret holds only %s after compression. %s. "+
 		"Leave files out with --exclude or .gitignore. To ship more, put data into a bucket, and code into the image",
-		dir, filesText(files), sizeText(corev1.MaxSecretSize), strings.Join(largest, ", "))
+		dir, counted(len(files), "file"), sizeText(total), sizeText(corev1.MaxSecretSize), culprits)
 }

@@ -7,14 +7,10 @@ import (
 	"io/fs"
 	"maps"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 )
-
-// alwaysExcluded are hidden files, which often hold credentials, and the caches of Python.
-var alwaysExcluded = []string{".*", "__pycache__"}
 
 // file is a regular file that is shipped.
 type file struct {
@@ -35,18 +31,22 @@ func selectFiles(ctx context.Context, dir string, excludes []string) (*selection
 	if err != nil {
 		return nil, fmt.Errorf("find the current directory: %w", err)
 	}
+	s, excluded := &selection{dir: dir, files: map[string]file{}}, exclusionsOf(dir, excludes)
+	mayBeShipped := func(entry fs.DirEntry) bool { return !excluded.covers(entry.Name()) }
+	if entries, err := os.ReadDir(dir); err == nil && !slices.ContainsFunc(entries, mayBeShipped) {
+		return s, nil
+	}
 	if containsHome(dir) {
 		return nil, fmt.Errorf("the current directory is shipped with the job, but %s is or contains your home directory: "+
-			"put the program into a directory of its own, and submit it from there", dir)
+			"put the program into a directory of its own, and submit it from there. If it is in the image, pass --exclude '*'", dir)
 	}
 	names, err := notIgnored(ctx, dir)
 	if err != nil {
 		return nil, err
 	}
-	excludes = slices.Concat(alwaysExcluded, excludes)
-	s, links := &selection{dir: dir, files: map[string]file{}}, []string{}
+	var links []string
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
-		if isExcluded(name, excludes) {
+		if excluded.covers(name) {
 			continue
 		}
 		source := filepath.Join(dir, name)
@@ -77,19 +77,19 @@ func containsHome(dir string) bool {
 	return err == nil && filepath.IsLocal(relative)
 }
 
-// isExcluded reports whether a pattern matches a file or one of its directories, by the whole path or by the last name.
-func isExcluded(name string, patterns []string) bool {
-	for ; name != "."; name = path.Dir(name) {
-		for _, pattern := range patterns {
-			pattern = path.Clean(filepath.ToSlash(pattern))
-			byPath, _ := path.Match(pattern, name)
-			byName, _ := path.Match(pattern, path.Base(name))
-			if byPath || byName {
-				return true
-			}
+// relativeTo returns an absolute path relative to a directory without links, if it is inside that directory. A shell may know the directory
+// by another path, which has links.
+func relativeTo(dir, absolute string) (relative string, isInside bool) {
+	if !filepath.IsAbs(absolute) {
+		return "", false
+	}
+	for parent := filepath.Clean(absolute); parent != filepath.Dir(parent); parent = filepath.Dir(parent) {
+		if resolved, err := filepath.EvalSymlinks(parent); err == nil && resolved == dir {
+			relative, err = filepath.Rel(parent, absolute)
+			return filepath.ToSlash(relative), err == nil
 		}
 	}
-	return false
+	return "", false
 }
 
 // resolve returns where a path really leads, relative to the directory. It returns "" for a broken link.
@@ -121,18 +121,3 @@ func (s *selection) addLinks(links []string) {
 
 // names returns the sorted paths of the files.
 func (s *selection) names() []string { return slices.Sorted(maps.Keys(s.files)) }
-
-// warnings names the links that are not shipped, and the files that a command mentions although they are not shipped.
-func (s *selection) warnings(command []string) (warnings []string) {
-	if len(s.skippedLinks) > 0 {
-		warnings = append(warnings, "these links stay at home, because they lead out of the directory or to nothing that is shipped: "+
-			someOf(s.skippedLinks))
-	}
-	for _, word := range command {
-		_, isShipped := s.files[path.Clean(filepath.ToSlash(word))]
-		if info, err := os.Stat(filepath.Join(s.dir, word)); err == nil && info.Mode().IsRegular() && !isShipped {
-			warnings = append(warnings, fmt.Sprintf("the command names %s, which is not shipped", word))
-		}
-	}
-	return warnings
-}

@@ -3,6 +3,7 @@ package submit
 import (
 	"archive/zip"
 	"bytes"
+	"fmt"
 	"io"
 	"io/fs"
 	"maps"
@@ -114,6 +115,42 @@ func TestExclude(t *testing.T) {
 	}
 }
 
+func TestExcludePatterns(t *testing.T) {
+	all := []string{"data/a.csv", "data/x/y/b.csv", "data/x/y/c.py", "lib/data/d.csv"}
+	enterProject(t, map[string]string{all[0]: "", all[1]: "", all[2]: "", all[3]: ""})
+	dir, err := filepath.EvalSymlinks(".")
+	must(t, err)
+	dir, err = filepath.Abs(dir)
+	must(t, err)
+	for pattern, want := range map[string][]string{
+		"/data": all[3:], "./data/": all[3:], "data/**": all[3:], filepath.Join(dir, "data"): all[3:],
+		"data/**/*.csv": all[2:], "**/data/*.csv": all[1:3], "**/*.csv": all[2:3], "**/y": {all[0], all[3]}, "x/y": all,
+	} {
+		t.Run(pattern, func(t *testing.T) { expectShipped(t, dryRun(t, "--exclude", pattern, "python"), want...) })
+	}
+}
+
+func TestScriptThatIsNotShippedGetsAWarning(t *testing.T) {
+	enterProject(t, map[string]string{"train.py": ""})
+	absolute, err := filepath.Abs("train.py")
+	must(t, err)
+	for command, want := range map[string]string{
+		"python trian.py":               "trian.py is not in the current directory",
+		"./run":                         "./run is not in the current directory",
+		"python " + absolute:            "write train.py instead",
+		"python /opt/app/train.py":      "must be in the image",
+		"/usr/bin/python ./train.py":    "",
+		"python train.py --save new.py": "",
+		"python -m train":               "",
+		"--exclude * python main.py":    "",
+	} {
+		messages := dryRun(t, strings.Fields(command)...).messages
+		if expectText(t, messages, want); want == "" && strings.Contains(messages, "the script") {
+			t.Errorf("%s: got a warning:\n%s", command, messages)
+		}
+	}
+}
+
 func TestScriptsStayExecutable(t *testing.T) {
 	enterProject(t, map[string]string{"run.sh": ""})
 	must(t, os.Chmod("run.sh", 0o700))
@@ -145,6 +182,7 @@ func TestHomeDirectoryIsRefused(t *testing.T) {
 		if _, err := tryDryRun(t, "python", "train.py"); err == nil || !strings.Contains(err.Error(), "your home directory") {
 			t.Errorf("in %s: got the error %v", dir, err)
 		}
+		expectText(t, dryRun(t, "--exclude", "*", "python").messages, "Shipping no files")
 	}
 }
 
@@ -160,4 +198,17 @@ func TestWhatDoesNotFitIsRefused(t *testing.T) {
 		t.Fatal("the code and the variable were accepted, although they do not fit together")
 	}
 	expectText(t, err.Error(), "only 1.0 MiB", "table.txt (2.5 MiB), weights.bin (1000.0 KiB), train.py (1 byte)", "--exclude", "bucket", "image")
+}
+
+func TestManySmallFilesAreRefusedByTheirDirectory(t *testing.T) {
+	files := map[string]string{"train.py": "print()"}
+	for k := range 2500 {
+		files[fmt.Sprintf("labels/%0200d", k)] = "1"
+	}
+	enterProject(t, files)
+	_, err := tryDryRun(t, "python")
+	if err == nil {
+		t.Fatal("the files were accepted")
+	}
+	expectText(t, err.Error(), "with their names", "labels/ with 2500 files")
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -29,6 +31,9 @@ const (
 	// minMemory is less than Ray needs. A smaller value has most likely lost its unit.
 	minMemory = 256 << 20
 )
+
+// cpuAmount matches cores or thousandths of them. Kubernetes also accepts the units of memory, and reads 4Gi as four billion cores.
+var cpuAmount = regexp.MustCompile(`^[0-9.]+m?$`)
 
 // options are the flags that describe the job, as they were typed.
 type options struct {
@@ -56,7 +61,7 @@ func (o *options) addFlags(f *pflag.FlagSet) {
 	f.StringArrayVarP(&o.variables, "env", "e", nil, "environment variable as `NAME=VALUE`, or only NAME to pass on your own value; can be repeated")
 	f.StringVar(&o.serviceAccount, "service-account", "", "`name` of the ServiceAccount of the head and the workers")
 	f.StringVar(&o.requirements, "requirements", "", "`file` with packages that pip installs before the command starts")
-	f.StringArrayVar(&o.excludes, "exclude", nil, "do not ship files or directories that match this `pattern`, such as '*.csv'; can be repeated")
+	f.StringArrayVar(&o.excludes, "exclude", nil, "do not ship files or directories that match this `pattern`, such as '*.csv' or /data; can be repeated")
 }
 
 // request is a job whose options have been checked and completed.
@@ -148,8 +153,8 @@ func (r *request) readResources() (err error) {
 	r.workerCPU = *resource.NewQuantity(cpusPerGPU*int64(r.gpusPerWorker), resource.DecimalSI)
 	r.workerMemory = *resource.NewQuantity(memoryPerGPU*int64(r.gpusPerWorker), resource.BinarySI)
 	if r.cpus != "" {
-		if r.workerCPU, err = resource.ParseQuantity(r.cpus); err != nil || r.workerCPU.Sign() <= 0 {
-			return fmt.Errorf("--cpus %q must be a positive number, such as 6", r.cpus)
+		if r.workerCPU, err = resource.ParseQuantity(r.cpus); err != nil || r.workerCPU.Sign() <= 0 || !cpuAmount.MatchString(r.cpus) {
+			return fmt.Errorf("--cpus %q must be a positive number without a unit, such as 6", r.cpus)
 		}
 	}
 	if r.memory != "" {
@@ -165,8 +170,13 @@ func (r *request) checkDurations() error {
 		{"time", r.runtime, v1alpha1.ExpectedRuntimeAnnotation},
 		{"checkpoint-interval", r.checkpointInterval, v1alpha1.CheckpointIntervalAnnotation},
 	} {
-		if valid := lint.Keys[d.annotation].Values; d.value != "" && !valid.Pattern.MatchString(d.value) {
+		valid := lint.Keys[d.annotation].Values
+		switch duration, err := v1alpha1.ParseDuration(d.value); {
+		case d.value == "":
+		case err != nil || !valid.Pattern.MatchString(d.value):
 			return fmt.Errorf("--%s %q must be %s", d.flag, d.value, valid.Want)
+		case duration <= 0:
+			return fmt.Errorf("--%s must be longer than 0s: leave it out if you do not know it", d.flag)
 		}
 	}
 	return nil
@@ -195,8 +205,10 @@ func (r *request) readVariables() error {
 
 func (r *request) checkExcludes() error {
 	for _, pattern := range r.excludes {
-		if _, err := path.Match(pattern, ""); err != nil {
-			return fmt.Errorf("--exclude %q: %w", pattern, err)
+		for part := range strings.SplitSeq(filepath.ToSlash(pattern), "/") {
+			if _, err := path.Match(part, ""); err != nil {
+				return fmt.Errorf("--exclude %q: %w", pattern, err)
+			}
 		}
 	}
 	return nil
