@@ -174,7 +174,7 @@ func (o *migration) takeSteps(ctx context.Context, p migrate.Plan) error {
 		}
 		asked = append(asked, step.Title)
 		step.Fprint(o.out, len(asked), o.target)
-		if agrees(ctx, o.out, o.answers, "Take this step?") {
+		if cli.Agrees(ctx, o.out, o.answers, "Take this step?") {
 			terminal.SetProgress("Taking the step, which can take a few minutes...")
 			if err := (migrate.Migration{Client: o.client, Target: o.target}).Take(ctx, step); err != nil {
 				return fmt.Errorf("step %q: %w", step.Title, err)

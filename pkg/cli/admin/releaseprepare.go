@@ -68,7 +68,7 @@ func (o releaseOptions) confirm(ctx context.Context, out io.Writer, config *v1al
 	case len(result.unprotected) == 0:
 		fmt.Fprintln(out, "\nNo running pod loses its protection from evictions.")
 	}
-	return agrees(ctx, out, bufio.NewScanner(o.in), "\nContinue?")
+	return cli.Agrees(ctx, out, bufio.NewScanner(o.in), "\nContinue?")
 }
 
 // stopManager first saves the costs, because only a running manager can report them.

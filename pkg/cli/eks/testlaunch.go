@@ -10,7 +10,6 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -234,19 +233,7 @@ func (o *testLaunch) confirm(ctx context.Context, g *snapshot.NodeGroup) bool {
 	if o.yes {
 		return ctx.Err() == nil
 	}
-	fmt.Fprint(o.questions, "Launch it? [y/N] ")
-	answers := make(chan string, 1)
-	go func() {
-		lines := bufio.NewScanner(o.in)
-		lines.Scan()
-		answers <- strings.ToLower(strings.TrimSpace(lines.Text()))
-	}()
-	select {
-	case answer := <-answers:
-		return answer == "y" || answer == "yes"
-	case <-ctx.Done():
-		return false
-	}
+	return cli.Agrees(ctx, o.questions, bufio.NewScanner(o.in), "Launch it?")
 }
 
 func (o *testLaunch) report(step string, err error) {

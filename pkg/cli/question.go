@@ -1,4 +1,4 @@
-package admin
+package cli
 
 import (
 	"bufio"
@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// agrees asks the user a question that is answered with yes or no. The end of the input counts as no.
-func agrees(ctx context.Context, out io.Writer, lines *bufio.Scanner, question string) bool {
+// Agrees asks the user a question that is answered with yes or no. The end of the input counts as no.
+func Agrees(ctx context.Context, out io.Writer, lines *bufio.Scanner, question string) bool {
 	fmt.Fprint(out, question+" [y/N] ")
 	answers := make(chan string, 1)
 	go func() {
