@@ -18,3 +18,10 @@ func TestStatusListsAQueueInTurn(t *testing.T) {
 		t.Errorf("got:\n%s", &out)
 	}
 }
+
+func TestProblemNamesTheNextWorkloads(t *testing.T) {
+	effect := overview.Of(incidents.Sweep()).Problems[0].Effect.String()
+	if !regexp.MustCompile(`^\S*late is waiting .*sweep-000 .*sweep-001 `).MatchString(effect) {
+		t.Errorf("got %q", effect)
+	}
+}

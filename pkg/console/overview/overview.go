@@ -87,7 +87,6 @@ type cluster struct {
 
 	problems   []finding
 	waiters    []waiter
-	places     map[snapshot.GangID]int
 	namespaces []string
 	money      Money
 	gpus       Usage
@@ -131,10 +130,10 @@ const (
 // Of returns the overview of a cluster as an administrator sees it. The overview refers to the input, which must not change afterward.
 func Of(in Input) *Overview {
 	f := findProblems(in)
+	f.places = in.Plan.Places()
 	c := &cluster{
 		finder:     f,
 		problems:   f.sorted(),
-		places:     in.Plan.Places(),
 		namespaces: namespacesOf(in.Snapshot),
 		money:      moneyOf(in),
 		gpus:       gpusOf(in.Snapshot),

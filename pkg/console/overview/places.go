@@ -20,6 +20,11 @@ func compareTurns(a, b Workload) int {
 	return cmp.Or(cmp.Compare(a.Queue, b.Queue), cmp.Compare(turn(a), turn(b)), a.Since.Compare(b.Since))
 }
 
+// comparePlaces puts the first gangs of all queues before their second ones, and gangs without a place last.
+func (f *finder) comparePlaces(a, b waiter) int {
+	return cmp.Compare(cmp.Or(f.places[a.ID], math.MaxInt), cmp.Or(f.places[b.ID], math.MaxInt))
+}
+
 // inTurn sorts waiters like compareTurns.
 func (c *cluster) inTurn(waiters []waiter) []waiter {
 	rowOf := func(w waiter) Workload {

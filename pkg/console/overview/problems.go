@@ -134,6 +134,8 @@ type finder struct {
 	causes map[string]*cause
 	// expected has the gangs that wait for an ordinary reason, such as a booting node.
 	expected map[*snapshot.Gang]bool
+	// places has the place of each waiting gang in its queue. It is nil if nobody reads the problems, because it takes long to compute.
+	places map[snapshot.GangID]int
 	// changing has the workloads whose pods have recently come or gone. It is nil until it is needed.
 	changing map[snapshot.ObjectRef]bool
 }
@@ -163,7 +165,7 @@ func (f *finder) add(id string, p finding) {
 }
 
 // wait records that a gang is waiting because of a problem. The problem function is called later with all gangs that share the
-// ID, sorted with the longest wait first.
+// ID, sorted by their places and then with the longest wait first.
 func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 	c := f.causes[id]
 	if c == nil {
@@ -177,7 +179,7 @@ func (f *finder) wait(id string, w waiter, problem func([]waiter) finding) {
 func (f *finder) sorted() []finding {
 	out := make([]finding, 0, len(f.causes))
 	for id, c := range f.causes {
-		slices.SortFunc(c.waiters, longestWaitingFirst)
+		slices.SortFunc(c.waiters, func(a, b waiter) int { return cmp.Or(f.comparePlaces(a, b), longestWaitingFirst(a, b)) })
 		out = append(out, f.problem(id, c.waiters))
 	}
 	slices.SortFunc(out, func(a, b finding) int {
@@ -187,7 +189,7 @@ func (f *finder) sorted() []finding {
 	return out
 }
 
-// problem describes a cause as it affects the given gangs, which must be sorted with the longest wait first.
+// problem describes a cause as it affects the given gangs, which must be in the order that wait describes.
 func (f *finder) problem(id string, waiters []waiter) finding {
 	p := f.causes[id].problem(waiters)
 	p.ID, p.Waiting = id, len(waiters)
@@ -195,11 +197,13 @@ func (f *finder) problem(id string, waiters []waiter) finding {
 		p.Needs += w.gpus()
 		p.endUnknown = p.endUnknown || w.status.ETA.IsZero() && w.status.Reason != plan.CapacityUnavailable
 	}
-	p.Effect = message.Sentences(waitersText(waiters, p.Cause), p.Effect)
+	p.Effect = message.Sentences(f.waitersText(waiters, p.Cause), p.Effect)
 	if p.Since.IsZero() {
 		p.Since = f.History.firstSeen(id, f.Snapshot.Now)
-		if len(waiters) > 0 && waiters[0].WaitingSince().Before(p.Since) {
-			p.Since = waiters[0].WaitingSince()
+		for _, w := range waiters {
+			if w.WaitingSince().Before(p.Since) {
+				p.Since = w.WaitingSince()
+			}
 		}
 	}
 	return p
@@ -218,22 +222,22 @@ func (f *finder) expectedOf(v Viewer) (n int) {
 // maxNames is how many workloads a problem names.
 const maxNames = 3
 
-// waitersText says which gangs are waiting for how many GPUs, largest first, as in "a is waiting for 32 GPUs, b for 8". If
-// there is only one gang and the cause already names it, the name is not repeated.
-func waitersText(waiters []waiter, cause message.Text) message.Text {
+// waitersText says which gangs are waiting for how many GPUs, as in "a is waiting for 32 GPUs, b for 8". It names those whose
+// turn is next, and otherwise the largest. If there is only one gang and the cause already names it, the name is not repeated.
+func (f *finder) waitersText(waiters []waiter, cause message.Text) message.Text {
 	if len(waiters) == 1 && cause.Names(func(o message.Object) bool { return o == waiters[0].Ref().Object() }) {
 		if gpus := waiters[0].gpus(); gpus > 0 {
 			return message.Plain("It is waiting for " + snapshot.FormatGPUs(gpus))
 		}
 		return message.Text{}
 	}
-	largest, needs := slices.Clone(waiters), make(map[waiter]int64, len(waiters))
+	ordered, needs := slices.Clone(waiters), make(map[waiter]int64, len(waiters))
 	for _, w := range waiters {
 		needs[w] = w.gpus()
 	}
-	slices.SortStableFunc(largest, func(a, b waiter) int { return cmp.Compare(needs[b], needs[a]) })
+	slices.SortStableFunc(ordered, func(a, b waiter) int { return cmp.Or(f.comparePlaces(a, b), cmp.Compare(needs[b], needs[a])) })
 	var texts []message.Text
-	for k, w := range largest[:min(len(largest), maxNames)] {
+	for k, w := range ordered[:min(len(ordered), maxNames)] {
 		text := workload(w.Ref())
 		switch gpus := needs[w]; {
 		case k == 0 && gpus > 0:
@@ -247,7 +251,7 @@ func waitersText(waiters []waiter, cause message.Text) message.Text {
 		}
 		texts = append(texts, text)
 	}
-	if more := len(largest) - maxNames; more > 0 {
+	if more := len(ordered) - maxNames; more > 0 {
 		texts = append(texts, message.Plain("and "+plan.Count(more, "other")))
 	}
 	together := message.Format("%s %s waiting", plan.Count(len(waiters), "workload"), verb(len(waiters), "is", "are"))
