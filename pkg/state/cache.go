@@ -141,7 +141,7 @@ func (c *Cache) advance(now time.Time) {
 	changedNodes := c.newNodeBuilder(s, requests).addNodes()
 	groups.observeNodes(changedNodes)
 	c.memory.AddLosses(s, c.lastSnapshot.current, c.ownerCache.intentOf)
-	c.memory.ObservePauses(s, c.ownerCache.intentOf)
+	c.memory.ObservePauses(s, c.lastSnapshot.current, c.ownerCache.intentOf)
 	c.memory.ObserveSpot(s)
 
 	// Spare capacity follows the pods that have started on those nodes.

@@ -8,16 +8,18 @@ import (
 	"k8s.io/utils/ptr"
 )
 
-// enoughForUpdate returns the replicas of a Deployment if its rolling update allows an unavailable one, and otherwise 0. It follows
-// ResolveFenceposts in the Deployment controller.
-func enoughForUpdate(d *appsv1.Deployment) int {
+// rollingUpdate has the fields of the same names in snapshot.Gang.
+type rollingUpdate struct{ enoughForUpdate, minAvailable int }
+
+// rollingUpdateOf follows ResolveFenceposts in the Deployment controller.
+func rollingUpdateOf(d *appsv1.Deployment) rollingUpdate {
 	replicas, quarter := int(ptr.Deref(d.Spec.Replicas, 1)), new(intstr.FromString("25%"))
 	update := ptr.Deref(d.Spec.Strategy.RollingUpdate, appsv1.RollingUpdateDeployment{})
 	// The API server has validated both values.
 	surge, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(update.MaxSurge, quarter), replicas, true)
 	unavailable, _ := intstr.GetScaledValueFromIntOrPercent(cmp.Or(update.MaxUnavailable, quarter), replicas, false)
 	if unavailable == 0 && surge > 0 {
-		return 0
+		return rollingUpdate{minAvailable: replicas}
 	}
-	return replicas
+	return rollingUpdate{enoughForUpdate: replicas, minAvailable: max(0, replicas-max(1, unavailable))}
 }

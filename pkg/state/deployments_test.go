@@ -21,7 +21,7 @@ func TestEnoughForUpdate(t *testing.T) {
 	} {
 		update := &appsv1.RollingUpdateDeployment{MaxSurge: new(intstr.Parse(c.surge)), MaxUnavailable: new(intstr.Parse(c.unavailable))}
 		d := &appsv1.Deployment{Spec: appsv1.DeploymentSpec{Replicas: &c.replicas, Strategy: appsv1.DeploymentStrategy{RollingUpdate: update}}}
-		if got := enoughForUpdate(d); got != c.want {
+		if got := rollingUpdateOf(d).enoughForUpdate; got != c.want {
 			t.Errorf("%+v: got %d", c, got)
 		}
 	}

@@ -241,7 +241,8 @@ func (b *gangBuilder) podGang(p *snapshot.Pod, owners lineage) *snapshot.Gang {
 	setExpectedRuntime(g, p.Object.Annotations, p.Object.Spec.ActiveDeadlineSeconds)
 	for _, o := range slices.Backward(owners) {
 		setDelays(g, o.annotations)
-		g.EnoughForUpdate = max(g.EnoughForUpdate, o.enoughForUpdate)
+		g.EnoughForUpdate = max(g.EnoughForUpdate, o.update.enoughForUpdate)
+		g.MinAvailable = max(g.MinAvailable, o.update.minAvailable)
 	}
 	if ref := metav1.GetControllerOfNoCopy(p.Object); ref != nil {
 		g.Controller = string(ref.UID)

@@ -84,7 +84,7 @@ type owner struct {
 	deleted     bool
 	lastStatus  string
 
-	enoughForUpdate int // See snapshot.Gang.EnoughForUpdate.
+	update rollingUpdate // This is zero unless the owner is a Deployment.
 
 	hasFormerStatus   bool
 	survivesEvictions bool // This is true only for a Job that continues after its pods are evicted.
@@ -166,7 +166,7 @@ func (o *owner) equals(old *owner) bool {
 	return old != nil && o.ref == old.ref && o.controller == old.controller && o.deleted == old.deleted &&
 		maps.Equal(o.labels, old.labels) && o.generation == old.generation && // A change ends the pause after a failed start.
 		maps.Equal(o.annotations, old.annotations) && reflect.DeepEqual(o.layout, old.layout) &&
-		reflect.DeepEqual(o.end, old.end) && o.survivesEvictions == old.survivesEvictions && o.enoughForUpdate == old.enoughForUpdate
+		reflect.DeepEqual(o.end, old.end) && o.survivesEvictions == old.survivesEvictions && o.update == old.update
 }
 
 // BelongsToNode reports whether a pod is part of its node: a mirror pod, or a pod of an existing DaemonSet.

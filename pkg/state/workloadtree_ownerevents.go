@@ -18,7 +18,7 @@ func (t *workloadTree) Owners(kind string) cache.ResourceEventHandler {
 	return handler(func(o metav1.Object) {
 		owner := newOwner(appsv1.SchemeGroupVersion.WithKind(kind), o)
 		if d, is := o.(*appsv1.Deployment); is {
-			owner.enoughForUpdate = enoughForUpdate(d)
+			owner.update = rollingUpdateOf(d)
 		}
 		t.changeIf(func() bool {
 			t.owners.observeRefusal(o)

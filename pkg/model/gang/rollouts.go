@@ -30,6 +30,24 @@ func (i *Info) Succeeds(other *Info) bool {
 	return hasPods && i.isOtherVersion(other) && !other.Created.After(i.Created)
 }
 
+// SizeKeptByUpdate returns how much of a Deployment its rolling update will keep running in any case. A new version may as well have all of
+// that, because an old replica is stopped for each new one. It is zero until that many replicas run, and after the update.
+func (i *Info) SizeKeptByUpdate(relatives []*Info) (size snapshot.ServiceSize) {
+	var running int
+	var old *snapshot.Pod
+	for _, other := range relatives {
+		if running += len(other.Running); len(other.Running) > 0 && i.Succeeds(other) {
+			old = other.Running[0]
+		}
+	}
+	if old != nil && running >= i.MinAvailable {
+		for range i.MinAvailable {
+			size = size.With(old.Request)
+		}
+	}
+	return size
+}
+
 // Outgrows reports whether the gang's version of a service would exceed a size with its minimum, or with a unit unless that is nil.
 // Older replicas and earlier units count as if they had started, so the answer does not depend on the order of a decision.
 //

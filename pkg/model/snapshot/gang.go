@@ -139,6 +139,8 @@ type Gang struct {
 	// EnoughForUpdate is the number of replicas with which a rolling update of the gang's Deployment can go on, because it stops an old
 	// replica first. It is 0 if the update needs a further one, and for other gangs.
 	EnoughForUpdate int
+	// MinAvailable is the number of replicas that a rolling update of the gang's Deployment keeps running. It is 0 for other gangs.
+	MinAvailable int
 
 	// ReportsForRootOwner is true if the gang's status is also the status of RootOwner. When a RayService has two clusters, only one of
 	// them reports for it.

@@ -6,24 +6,27 @@ import (
 
 // A pause lets running work continue. Once pods have been lost or replaced, nothing in the cluster shows what was running when it began.
 
-// ObservePauses records what was running when each pause began. It must follow AddLosses. intentOf takes the UID of an owner.
-func (m *Memory) ObservePauses(s *snapshot.Snapshot, intentOf func(uid string) Intent) {
-	m.PausedWhileRunning, m.PausedServices = m.pausedWhileRunning(s, intentOf), m.pausedServices(s)
+// ObservePauses records what was running when each pause began. It must follow AddLosses, and has the same arguments.
+func (m *Memory) ObservePauses(s, previous *snapshot.Snapshot, intentOf func(uid string) Intent) {
+	m.PausedWhileRunning, m.PausedServices = m.pausedWhileRunning(s, previous, intentOf), m.pausedServices(s)
 	s.PausedWhileRunning, s.PausedServices = m.PausedWhileRunning, m.PausedServices
 }
 
-func (m *Memory) pausedWhileRunning(s *snapshot.Snapshot, intentOf func(string) Intent) map[string]bool {
+func (m *Memory) pausedWhileRunning(s, previous *snapshot.Snapshot, intentOf func(string) Intent) map[string]bool {
 	workloads := map[string]bool{}
 	for workload := range m.PausedWhileRunning { // Most workloads have no gang between two stages or attempts.
 		if owner := intentOf(workload); owner == MayReplace || owner == WillReplace {
 			workloads[workload] = true
 		}
 	}
+	hasJustRun := func(g *snapshot.Gang) bool { // The annotation may arrive in the same snapshot in which the pods go away.
+		return previous != nil && previous.Gang(g.ID) != nil && previous.Gang(g.ID).HasRunningPods()
+	}
 	for _, g := range s.Gangs {
 		switch workload := g.ReplacedBy(); {
 		case g.Pause == nil:
 			delete(workloads, workload)
-		case m.PausedWhileRunning[workload] || g.HasRunningPods():
+		case m.PausedWhileRunning[workload] || g.HasRunningPods() || hasJustRun(g):
 			workloads[workload] = true
 		}
 	}

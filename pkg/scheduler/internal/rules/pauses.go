@@ -33,8 +33,11 @@ func (ru *Rules) Paused(g *gang.Info, unit *gang.Unit) *facts.Result {
 // alone do not prevent that, because a rollout starts new pods before it stops old ones, which then count as lost.
 func (ru *Rules) enlargesService(g *gang.Info, unit *gang.Unit) bool {
 	size, isService := ru.Snapshot.PausedServices[g.RootOwner.UID]
-	alreadyRuns := g.RestartOf != nil || (unit == nil && len(g.Running) > 0)
-	return isService && !alreadyRuns && g.Outgrows(size, unit, ru.Accounts.Relatives(g))
+	if alreadyRuns := g.RestartOf != nil || (unit == nil && len(g.Running) > 0); !isService || alreadyRuns {
+		return false
+	}
+	relatives := ru.Accounts.Relatives(g)
+	return g.Outgrows(size, unit, relatives) && g.Outgrows(g.SizeKeptByUpdate(relatives), unit, relatives)
 }
 
 // PausedEntirely returns the result of Paused if it applies to all pods that a gang lacks, and otherwise nil.
