@@ -25,8 +25,8 @@ settings that are valid but rarely intended. It needs no cluster.
 
 FILE may also have values of the chart. The configuration that results from config and configOverrides is then validated.
 
-FILE may also have Kubernetes manifests of any kind. check then warns about mistakes in the workloads and Queues, and says which
-objects it has checked.
+FILE may also have Kubernetes manifests of any kind. check then reports the mistakes in the workloads and Queues, and says which
+objects it has checked. An unknown field is only a warning, because your cluster may know more fields than capmgr.
 
 With --filename, check takes several files and directories, as plan does, and checks each file by itself.
 
@@ -94,6 +94,9 @@ func checkConfiguration(cmd *cobra.Command, path string, data []byte) error {
 	}
 	for _, warning := range slices.Concat(config.LeftOut(data), unlimitedNodePools(loaded)) {
 		warn(warning)
+	}
+	if err := config.CheckPolicies(data); err != nil {
+		return fmt.Errorf("the values in %s are invalid: %w", path, err)
 	}
 	return nil
 }

@@ -82,12 +82,12 @@ func TestCheckTakesFilesAsPlanDoes(t *testing.T) {
 		"-f all":                        a,
 		"-f all -R":                     a + b,
 		"all/a.yaml -f all/below":       a + b,
-		"-f -":                          "standard input: checked 1 Queue: NAME\n",
+		"-f -":                          "standard input: checked 1 Queue: c\n",
 		"-f missing.yaml -f all/a.yaml": a + "read configuration: open missing.yaml: no such file or directory",
 		"":                              "pass the file to check, as an argument or with --filename",
 	} {
 		cmd, out := NewRoot(nil), &strings.Builder{}
-		cmd.SetIn(strings.NewReader(queue))
+		cmd.SetIn(strings.NewReader(strings.Replace(queue, "NAME", "c", 1)))
 		cmd.SetOut(out)
 		cmd.SetErr(io.Discard)
 		cmd.SetArgs(strings.Fields("check " + args))

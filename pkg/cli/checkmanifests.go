@@ -12,10 +12,12 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/util/validation"
 	"sigs.k8s.io/yaml"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/util/kube"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 	"github.com/capmgr/capmgr/pkg/workload/manifest"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
@@ -77,7 +79,7 @@ func canCheck(u *unstructured.Unstructured) bool {
 func checkManifests(cmd *cobra.Command, path string, objects []*unstructured.Unstructured) error {
 	var kinds, others []string
 	var errs []error
-	names := map[string][]string{}
+	names, scheme := map[string][]string{}, kube.NewScheme()
 	for _, o := range objects {
 		name, kind := manifest.NameOf(o), o.GetKind()
 		if !canCheck(o) {
@@ -87,7 +89,7 @@ func checkManifests(cmd *cobra.Command, path string, objects []*unstructured.Uns
 		if names[kind] = append(names[kind], cmp.Or(o.GetName(), o.GetGenerateName())); len(names[kind]) == 1 {
 			kinds = append(kinds, kind)
 		}
-		warnings, err := checkObject(o)
+		warnings, err := checkObject(o, scheme)
 		for _, warning := range warnings {
 			Warn(cmd, name+": "+warning)
 		}
@@ -104,23 +106,29 @@ func checkManifests(cmd *cobra.Command, path string, objects []*unstructured.Uns
 	return errors.Join(errs...)
 }
 
-func checkObject(u *unstructured.Unstructured) (warnings []string, err error) {
-	if isQueue(u) {
-		q := &queuev2.Queue{}
-		err := runtime.DefaultUnstructuredConverter.FromUnstructuredWithValidation(u.Object, q, true)
-		if unknown, is := runtime.AsStrictDecodingError(err); is {
-			for _, field := range unknown.Errors() {
-				warnings = append(warnings, fmt.Sprintf("capmgr ignores the %v: check its spelling", field))
-			}
-		} else if err != nil {
-			return nil, err
-		}
-		return slices.Concat(warnings, lint.InvalidAnnotations(q), lint.QueueKeys(q)), nil
-	}
+func checkObject(u *unstructured.Unstructured, scheme *runtime.Scheme) (warnings []string, err error) {
 	convertToWorkload(u)
-	o, err := ray.Decode(u)
+	o, unknownFields, err := manifest.Decode(u, scheme)
 	if err != nil {
 		return nil, err
 	}
-	return slices.Concat(lint.Workload(o, nil), ray.Risks(o), ray.Mistakes(o)), nil
+	for _, unknown := range unknownFields { // This is no error, because the cluster may have a newer version of KubeRay.
+		warnings = append(warnings, fmt.Sprintf("%v: capmgr ignores it, so check its spelling", unknown))
+	}
+	q, isQueue := o.(*queuev2.Queue)
+	if !isQueue {
+		return slices.Concat(warnings, lint.Workload(o, nil), ray.Risks(o), ray.Mistakes(o)), nil
+	}
+	if len(q.Name) > validation.LabelValueMaxLength {
+		warnings = append(warnings, "its name is too long for the label of a workload: use at most 63 characters")
+	}
+	return slices.Concat(warnings, lint.InvalidAnnotations(q), lint.QueueKeys(q)),
+		cmp.Or(checkQueueName("metadata.name", q.Name), checkQueueName("spec.parentQueue", q.Spec.ParentQueue))
+}
+
+func checkQueueName(field, name string) error {
+	if name == "" || len(validation.IsDNS1123Subdomain(name)) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s: %.70q is not a valid name of a Queue: use lower case letters and digits, with - or . between them", field, name)
 }

@@ -14,6 +14,12 @@ func TestCheckManifests(t *testing.T) {
 		service   = `{apiVersion: ray.io/v1, kind: RayService, metadata: {name: chat, annotations: {ray.io/initializing-timeout: 10m}},
 spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/accelerator-type: a10g}}]}}}`
 	)
+	worker := func(fields string) string {
+		return "{apiVersion: ray.io/v1, kind: RayJob, metadata: {name: a}, spec: {rayClusterSpec: {workerGroupSpecs: [{" + fields + "}]}}}"
+	}
+	queue := func(name, spec string) string {
+		return "{apiVersion: scheduling.run.ai/v2, kind: Queue, metadata: {name: " + name + "}, spec: {" + spec + "}}"
+	}
 	for _, c := range []struct {
 		file, want string
 		fails      bool
@@ -32,6 +38,19 @@ spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/ac
 		{service, `does not know the model "a10g"`, false},
 		{service, "fails this RayService for good", false},
 		{"apiVersion: scheduling.run.ai/v2\nkind: Queue\nmetadata: {name: a}\nspec: {resources: {gpu: {limits: 8}}}", "spec.resources.gpu.limits", false},
+		{worker("minReplica: 4"), `unknown field "spec.rayClusterSpec.workerGroupSpecs[0].minReplica"`, false},
+		{worker("minReplica: 4, labels: {ray.io/accelerator-type: a10g}"), `does not know the model "a10g"`, false},
+		{worker(`replicas: "4"`), "workerGroupSpecs.replicas: must be a whole number without quotes", true},
+		{worker("rayStartParams: {num-cpus: 0}"), `rayStartParams["num-cpus"]: must be a string in quotes`, true},
+		{worker("template: {spec: {containers: [{resources: {limits: {cpu: 1, memory: 8GB}}}]}}"),
+			`resources.limits.memory: must be a quantity such as 4, 500m or 8Gi; got "8GB"`, true},
+		{"{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {paralelism: 4}}", `unknown field "spec.paralelism"`, false},
+		{queue("a", "resources: {gpu: {limit: 1,000}}"), "a number seems to have a comma", false},
+		{queue("Team_A", ""), `metadata.name: "Team_A" is not a valid name`, true},
+		{queue("a", "parentQueue: Research"), `spec.parentQueue: "Research" is not a valid name`, true},
+		{queue(strings.Repeat("a", 64), ""), "too long for the label", false},
+		{"policies: {enabled: true}", "replace `enabled: true` with `enforce: true`", true},
+		{"policies: {enabled: false}", "is valid", false},
 		{namespace + "no: kind", "document 2", true},
 		{namespace + config, "checked the configuration", false},
 		{namespace + config, "a file of its own", false},

@@ -103,7 +103,7 @@ func TestFilesAsSaved(t *testing.T) {
 			"error: there is no workload to simulate in others.yaml, only secret/token, job/volcano"},
 		{"plan -f both.yaml -f absent.yaml", "error: read manifests in absent.yaml: no such file"},
 		{"plan -f values.yaml", "values.yaml: document 2: must be an object of Kubernetes"},
-		{"plan -f typo.yaml", `error: job/a: strict decoding error: unknown field "spec.paralelism"`},
+		{"plan -f typo.yaml", `error: job/a: unknown field "spec.paralelism"`},
 		{"plan -f kind.yaml", "batch/v1 has no kind job; did you mean Job?"},
 		{"plan -f quoted.yaml", "spec.parallelism: must be a whole number without quotes; got string"},
 		{"plan -f label.yaml", "job/a: capmgr ignores the label kai.scheduler/qeue: did you mean kai.scheduler/queue?"},

@@ -43,6 +43,20 @@ func configurationIn(data []byte) ([]byte, error) {
 	return data, nil
 }
 
+// CheckPolicies returns an error if data has the value that the chart's template capmgr.hasPolicies refuses. Other commands than check
+// read such a file nevertheless, because that value does not affect the configuration.
+func CheckPolicies(data []byte) error {
+	var values struct {
+		Policies struct {
+			Enabled bool `json:"enabled"`
+		} `json:"policies"`
+	}
+	if yaml.Unmarshal(data, &values) == nil && values.Policies.Enabled {
+		return errors.New("policies.enabled can only be false: replace `enabled: true` with `enforce: true`")
+	}
+	return nil
+}
+
 // OfChart returns the configuration that the chart installs by default.
 func OfChart() (*v1alpha1.Config, error) {
 	var defaults struct {

@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -85,31 +87,42 @@ func DecodeWorkloads(in io.Reader, scheme *runtime.Scheme) ([]runtime.Object, er
 
 // Typed converts objects as the API server does when they are created: strictly, and without their status.
 func Typed(read []*unstructured.Unstructured, scheme *runtime.Scheme) (objects []runtime.Object, err error) {
-	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
 	for _, u := range read {
-		if HasNoGoType(u) {
-			delete(u.Object, "status")
-			objects = append(objects, u)
-			continue
-		}
-		if !CanSimulate(u) && u.GetKind() != "Queue" { // Other kinds are not decoded, because their quantities are not bounded.
+		if !HasNoGoType(u) && !CanSimulate(u) && u.GetKind() != "Queue" { // The quantities of other kinds are not bounded.
 			return nil, fmt.Errorf("%s is neither a workload that can be simulated nor a Queue", NameOf(u))
 		}
-		if !scheme.Recognizes(u.GroupVersionKind()) {
-			return nil, fmt.Errorf("%s: apiVersion: %s is not supported", NameOf(u), u.GetAPIVersion())
-		}
-		delete(u.Object, "status")
-		text, err := json.Marshal(ray.WithBoundQuantities(u.Object))
-		if err != nil {
+		object, unknownFields, err := Decode(u, scheme)
+		if err = cmp.Or(err, errors.Join(unknownFields...)); err != nil {
 			return nil, fmt.Errorf("%s: %w", NameOf(u), err)
-		}
-		object, _, err := decoder.Decode(text, nil, nil)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", NameOf(u), inTermsOfFile(err, u))
 		}
 		objects = append(objects, object)
 	}
 	return objects, nil
+}
+
+// Decode converts one object, without its status. The result is usable even if the object has unknown fields.
+func Decode(u *unstructured.Unstructured, scheme *runtime.Scheme) (object runtime.Object, unknownFields []error, err error) {
+	delete(u.Object, "status")
+	if HasNoGoType(u) {
+		return u, nil, nil
+	}
+	if !scheme.Recognizes(u.GroupVersionKind()) {
+		return nil, nil, fmt.Errorf("apiVersion: %s is not supported", u.GetAPIVersion())
+	}
+	bounded := &unstructured.Unstructured{Object: ray.WithBoundQuantities(u.Object)}
+	text, err := json.Marshal(bounded.Object)
+	if err != nil {
+		return nil, nil, err
+	}
+	object, _, err = serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer().Decode(text, nil, nil)
+	if strict, is := runtime.AsStrictDecodingError(err); is {
+		for _, unknown := range strict.Errors() {
+			unknownFields = append(unknownFields, inTermsOfFile(unknown, bounded))
+		}
+	} else if err != nil {
+		return nil, nil, inTermsOfFile(err, bounded)
+	}
+	return object, unknownFields, nil
 }
 
 // inTermsOfFile rewords an error of the decoder so that it points to what the user has written.
@@ -165,7 +178,7 @@ func withKey(field string, u *unstructured.Unstructured) string {
 func withoutGoTypes(err error, u *unstructured.Unstructured) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
-		return err
+		return withInvalidQuantity(err, u)
 	}
 	field := wrong.Field
 	var want string
@@ -184,6 +197,25 @@ func withoutGoTypes(err error, u *unstructured.Unstructured) error {
 		return err
 	}
 	return fmt.Errorf("%s: must be %s; got %s", field, want, wrong.Value)
+}
+
+// withInvalidQuantity names the field of a quantity that cannot be parsed, which the decoder does not. It returns other errors unchanged.
+func withInvalidQuantity(err error, u *unstructured.Unstructured) error {
+	if !errors.Is(err, resource.ErrFormatWrong) && !errors.Is(err, resource.ErrSuffix) && !errors.Is(err, resource.ErrNumeric) {
+		return err
+	}
+	var text string
+	path := findField(u.Object, nil, func(path []string, value any) (isInvalid bool) {
+		if text, _ = value.(string); text != "" && ray.IsQuantityField(path) {
+			_, err := resource.ParseQuantity(strings.TrimSpace(text))
+			isInvalid = err != nil
+		}
+		return isInvalid
+	})
+	if path == nil {
+		return err
+	}
+	return fmt.Errorf("%s: must be a quantity such as 4, 500m or 8Gi; got %.40q", strings.Join(path, "."), text)
 }
 
 // SetNamespace sets the namespace of the objects that have none.

@@ -39,6 +39,12 @@ var (
 	resourceListFields = []string{"requests", "limits", "overhead", "capacity", "allocatedResources"}
 )
 
+// IsQuantityField reports whether the field of a workload at a path holds a quantity.
+func IsQuantityField(path []string) bool {
+	last := len(path) - 1
+	return slices.Contains(quantityFields, path[last]) || (last > 0 && slices.Contains(resourceListFields, path[last-1]))
+}
+
 func boundQuantities(value any) {
 	switch value := value.(type) {
 	case []any:
