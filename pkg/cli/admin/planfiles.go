@@ -57,7 +57,13 @@ func (o localPlan) tryFiles(cmd *cobra.Command, withoutNodePools error) error {
 	if err != nil {
 		return err
 	}
-	rest := slices.DeleteFunc(slices.Clone(all), func(u *unstructured.Unstructured) bool { return karpenter.DescribesNodes(u) || isQueue(u) })
+	claims, err := assumeClaims(all, cmp.Or(o.namespace, "default"))
+	if err != nil {
+		return err
+	}
+	rest := slices.DeleteFunc(slices.Clone(all), func(u *unstructured.Unstructured) bool {
+		return karpenter.DescribesNodes(u) || isQueue(u) || isClaim(u)
+	})
 	if len(rest) == 0 && slices.ContainsFunc(all, karpenter.DescribesNodes) {
 		return errors.New("there is nothing to run on these nodes: pass a workload with another --filename, such as examples/gang-job.yaml")
 	}
@@ -83,6 +89,7 @@ func (o localPlan) tryFiles(cmd *cobra.Command, withoutNodePools error) error {
 	if err := c.addQueues(all); err != nil {
 		return err
 	}
+	c.Objects, c.assumptions = append(c.Objects, claims.objects...), append(c.assumptions, claims.assumptions()...)
 	warnAboutQueues(cmd.ErrOrStderr(), c.Queues())
 	t, err := runTrial(cmd.Context(), &c.ClusterSnapshot, c.Config, objects)
 	if err != nil {
@@ -95,10 +102,17 @@ func (o localPlan) tryFiles(cmd *cobra.Command, withoutNodePools error) error {
 // hugeQuantity matches a value such as 1e999999999, with which Kubernetes' quantities would compute for hours.
 var hugeQuantity = regexp.MustCompile(`" *[+-]?[0-9.]+[eE][+-]?[0-9]{6,} *"`)
 
+func checkQuantities(u *unstructured.Unstructured) error {
+	if spec, err := json.Marshal(u.Object["spec"]); err == nil && hugeQuantity.Match(spec) {
+		return fmt.Errorf("%s: the quantity %.40s is out of range", manifest.NameOf(u), hugeQuantity.Find(spec))
+	}
+	return nil
+}
+
 func readNodePools(ctx context.Context, all []*unstructured.Unstructured) (*karpenter.Files, error) {
 	for _, u := range all {
-		if spec, err := json.Marshal(u.Object["spec"]); err == nil && karpenter.DescribesNodes(u) && hugeQuantity.Match(spec) {
-			return nil, fmt.Errorf("%s: the quantity %.40s is out of range", manifest.NameOf(u), hugeQuantity.Find(spec))
+		if err := checkQuantities(u); err != nil && karpenter.DescribesNodes(u) {
+			return nil, err
 		}
 	}
 	return karpenter.ReadFiles(ctx, all)
@@ -172,7 +186,12 @@ func (c *assumedCluster) addQueues(all []*unstructured.Unstructured) (err error)
 	var given []*unstructured.Unstructured
 	missing := map[string]bool{c.Config.DefaultQueue: true}
 	for _, u := range all {
-		if addQueueLabels(missing, u.Object); isQueue(u) {
+		visitFields(u.Object, func(labels map[string]any) {
+			if name, isSet := labels[v1alpha1.QueueLabel].(string); isSet {
+				missing[name] = true
+			}
+		})
+		if isQueue(u) {
 			given = append(given, u)
 		}
 	}
@@ -196,17 +215,15 @@ func (c *assumedCluster) addQueues(all []*unstructured.Unstructured) (err error)
 	return nil
 }
 
-// addQueueLabels collects the values of the queue label anywhere in a manifest, because each kind has its pod templates in other places.
-func addQueueLabels(names map[string]bool, field any) {
+// visitFields calls a function for every object within a manifest, because each kind has its pod templates in other places.
+func visitFields(field any, visit func(map[string]any)) {
 	switch field := field.(type) {
 	case []any:
 		for _, item := range field {
-			addQueueLabels(names, item)
+			visitFields(item, visit)
 		}
 	case map[string]any:
-		if name, isSet := field[v1alpha1.QueueLabel].(string); isSet {
-			names[name] = true
-		}
-		addQueueLabels(names, slices.Collect(maps.Values(field)))
+		visit(field)
+		visitFields(slices.Collect(maps.Values(field)), visit)
 	}
 }

@@ -29,6 +29,9 @@ var deviceClass = &resourcev1.DeviceClass{
 	},
 }
 
+// GPUDeviceClass returns the DeviceClass of NVIDIA's DRA driver.
+func GPUDeviceClass() *resourcev1.DeviceClass { return deviceClass.DeepCopy() }
+
 // draDriver publishes GPUs through Dynamic Resource Allocation, and releases the claims of pods that have ended.
 type draDriver struct {
 	passive
