@@ -71,7 +71,7 @@ func TestWebhookDown(t *testing.T) {
 }
 
 // TestWebhookOwners checks that a pod gets the queue of its owner, whatever its own labels are, and that pods
-// without an existing owner are unchanged.
+// without an existing owner get no queue. A pod of a deleted RayCluster must not reach kube-scheduler either.
 func TestWebhookOwners(t *testing.T) {
 	s := sharedRayEnv(t, "forged")
 	rc := cpuRayCluster("forged", "rc", "open", 1, 1, 1)
@@ -89,15 +89,17 @@ func TestWebhookOwners(t *testing.T) {
 	} {
 		p := &corev1.Pod{ObjectMeta: objectMeta("forged", name), Spec: container("c", "10m", "16Mi", "").Spec}
 		p.Labels = map[string]string{"ray.io/is-ray-node": "yes"}
+		scheduler := corev1.DefaultSchedulerName
 		if uid != "" {
+			scheduler = "capmgr"
 			p.OwnerReferences = []metav1.OwnerReference{
 				{APIVersion: "ray.io/v1", Kind: "RayCluster", Name: "rc", UID: "x", Controller: &yes},
 			}
 			p.OwnerReferences[0].UID = "00000000-0000-0000-0000-000000000000"
 		}
 		s.create(t, p)
-		if p.Spec.SchedulerName != corev1.DefaultSchedulerName || p.Labels[v1alpha1.QueueLabel] != "" {
-			t.Errorf("pod %s was changed: %s, %v", name, p.Spec.SchedulerName, p.Labels)
+		if p.Spec.SchedulerName != scheduler || p.Labels[v1alpha1.QueueLabel] != "" {
+			t.Errorf("pod %s has the scheduler %s and the labels %v, want %s and no queue", name, p.Spec.SchedulerName, p.Labels, scheduler)
 		}
 	}
 }

@@ -40,6 +40,12 @@ func (get GetOwner) controllerOf(ctx context.Context, namespace string, o metav1
 	return owners.Controller(o, get.lookup(ctx, namespace, []string{kind}))
 }
 
+// isControlledByCluster reports whether the controller of an object is a RayCluster, which need not exist.
+func isControlledByCluster(o metav1.Object) bool {
+	ref := metav1.GetControllerOfNoCopy(o)
+	return ref != nil && ref.Kind == "RayCluster" && isRay(ref.APIVersion)
+}
+
 // settingsOf returns the settings of a RayCluster or RayJob. They come from its owners, the object itself and its pod
 // templates.
 func (get GetOwner) settingsOf(ctx context.Context, namespace string, o *unstructured.Unstructured) (ray.Settings, error) {

@@ -55,6 +55,11 @@ type SchedulerSetter struct {
 func (s *SchedulerSetter) Pods() admission.Handler {
 	return handler(func(ctx context.Context, namespace string, p *corev1.Pod) ([]jsonpatch.Operation, error) {
 		queue, cluster, err := s.queueOf(ctx, namespace, p, &p.Spec, "RayCluster")
+		if err == nil && cluster == nil && isControlledByCluster(p) && s.mayTake(namespace, &p.Spec) {
+			// KubeRay can create a pod just after its cluster was deleted. capmgr leaves that pod pending until it is collected, whereas
+			// kube-scheduler would start it, or have the autoscaler add a node, outside all limits.
+			return s.patch("", &metav1.ObjectMeta{}, &p.Spec, ""), nil
+		}
 		if queue == "" || err != nil {
 			return nil, err
 		}
@@ -77,9 +82,7 @@ func (s *SchedulerSetter) Jobs() admission.Handler {
 func (s *SchedulerSetter) queueOf(
 	ctx context.Context, namespace string, o metav1.Object, spec *corev1.PodSpec, kind string,
 ) (queue string, owner *unstructured.Unstructured, err error) {
-	isDefault := spec.SchedulerName == "" || spec.SchedulerName == corev1.DefaultSchedulerName
-	isOurs := spec.SchedulerName == s.SchedulerName || isDefault && s.Ray.Schedules(namespace)
-	if !isOurs {
+	if !s.mayTake(namespace, spec) {
 		return "", nil, nil
 	}
 	owner, err = s.GetOwner.controllerOf(ctx, namespace, o, kind)
@@ -88,6 +91,12 @@ func (s *SchedulerSetter) queueOf(
 	}
 	settings, err := s.GetOwner.settingsOf(ctx, namespace, owner)
 	return s.QueueFor.or(namespace, settings.Queue, s.DefaultQueue), owner, err
+}
+
+// mayTake reports whether a Ray pod names capmgr, or names no other scheduler in a namespace that capmgr schedules.
+func (s *SchedulerSetter) mayTake(namespace string, spec *corev1.PodSpec) bool {
+	isDefault := spec.SchedulerName == "" || spec.SchedulerName == corev1.DefaultSchedulerName
+	return spec.SchedulerName == s.SchedulerName || isDefault && s.Ray.Schedules(namespace)
 }
 
 // patch returns the patch for the pod or template at a JSON pointer.

@@ -89,6 +89,8 @@ func TestSetSchedulerOfPods(t *testing.T) {
 	assigned := `{"metadata":{"ownerReferences":` + by +
 		`,"labels":{"kai.scheduler/queue":"team-a"}},"spec":{"schedulerName":"capmgr","unknownField":{"a":1}}}`
 	with := func(old, other string) string { return strings.Replace(plain, old, other, 1) }
+	withoutQueue := func(pod string) string { return strings.Replace(pod, "default-scheduler", "capmgr", 1) }
+	ofDeleted, ofReplaced := with("train", "other"), with(`"uid":"u"`, `"uid":"former"`)
 	cases := map[string]struct {
 		labels map[string]string
 		pod    string
@@ -102,12 +104,13 @@ func TestSetSchedulerOfPods(t *testing.T) {
 		"scheduler and queue already set":  {queued, assigned, ""},
 		"other scheduler":                  {queued, with("default-scheduler", "volcano"), ""},
 		"RayCluster without queue":         {nil, plain, ""},
-		"other UID":                        {queued, with(`"uid":"u"`, `"uid":"forged"`), ""},
+		"other UID":                        {queued, ofReplaced, withoutQueue(ofReplaced)},
 		"owner that is not the controller": {queued, with(`"controller":true`, `"controller":false`), ""},
 		"no owner":                         {queued, `{"metadata":{},"spec":{}}`, ""},
 		"owner of another kind":            {queued, with("RayCluster", "ReplicaSet"), ""},
 		"owner of another API group":       {queued, with("ray.io/v1", "example.com/v1"), ""},
-		"missing owner":                    {queued, with("train", "other"), ""},
+		"missing owner":                    {queued, ofDeleted, withoutQueue(ofDeleted)},
+		"other scheduler, missing owner":   {queued, strings.Replace(ofDeleted, "default-scheduler", "volcano", 1), ""},
 	}
 	for name, tc := range cases {
 		t.Run(name, func(t *testing.T) {
