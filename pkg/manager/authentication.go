@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
+	"slices"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	utilerrors "k8s.io/apimachinery/pkg/util/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/apiserver/pkg/authentication/authenticator"
 	"k8s.io/apiserver/pkg/authentication/authenticatorfactory"
@@ -67,8 +71,24 @@ func (a *reviewer) sender(r *http.Request) (user.Info, error) {
 	if errors.Is(err, errImpersonation) {
 		return nil, err
 	}
+	if isOutage(err) {
+		return nil, errNoReview
+	}
 	if err != nil || !ok { // Invalid credentials also cause an error.
 		return nil, web.ErrUnauthorized
 	}
 	return client.User, nil
+}
+
+// errNoReview omits its cause, because the sender is unknown. The authenticator has logged it.
+var errNoReview = errors.New("capmgr cannot check your credentials, because the Kubernetes API server does not answer it: try again later")
+
+// isOutage reports whether the review of a token has failed. The errors for a rejected token or certificate are neither network errors
+// nor answers with an HTTP error status.
+func isOutage(err error) bool {
+	var ofAll utilerrors.Aggregate
+	if errors.As(err, &ofAll) {
+		return slices.ContainsFunc(ofAll.Errors(), isOutage)
+	}
+	return errors.As(err, new(net.Error)) || errors.As(err, new(apierrors.APIStatus))
 }
