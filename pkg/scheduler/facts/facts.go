@@ -106,6 +106,8 @@ func (r *Result) WaitsForCapacity() bool {
 	case plan.NoNodeFits, plan.TopologyPlacementFailed, plan.PurchasesDisabled:
 		// Waiting does not help if the pods would not even fit the empty nodes.
 		return r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= placement.Unusable
+	case plan.NoMatchingNodeGroup: // Nodes that cannot be bought, such as a fixed set of H100s, are worth waiting for if they are busy.
+		return r.Autoscaler == nil && r.Nodes != nil && len(r.Nodes.Obstacles) > 0 && r.Nodes.Obstacles[0].Kind <= placement.Full
 	case plan.WaitingForQuota, plan.ScalingLimitReached, plan.BudgetExceeded, plan.CapacityUnavailable:
 		return true
 	}
