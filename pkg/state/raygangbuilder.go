@@ -234,7 +234,7 @@ func (b *rayGangBuilder) describeCluster(g *snapshot.Gang, rc *rayv1.RayCluster,
 	}
 	b.priorities.setPriority(g, s.Labels, first)
 	if g.Ray.Surge { // The other cluster of the service uses the quota until it is deleted.
-		g.NonPreemptible = false
+		g.Ray.BecomesNonPreemptible, g.NonPreemptible = g.NonPreemptible, false
 	}
 	for _, p := range g.Members {
 		if !p.Terminating && (g.Suspended || isWorkerToDelete(g, p)) { // KubeRay will delete the pod.

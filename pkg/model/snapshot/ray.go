@@ -54,6 +54,8 @@ type RayWorkload struct {
 	StartsWith int
 	// Surge is true for the new cluster of a RayService that is being upgraded.
 	Surge bool
+	// BecomesNonPreemptible is true for such a cluster if it is preemptible only until the old one is gone.
+	BecomesNonPreemptible bool
 	// ServesTraffic is true for the cluster that serves the requests of a RayService.
 	ServesTraffic   bool
 	IdleTimeout     time.Duration

@@ -85,7 +85,7 @@ func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *
 			}
 		}
 		d := q.Quota.Exceeded(nonPreemptible.Add(request), request)
-		if g.NonPreemptible && d != snapshot.NumDimensions {
+		if t.needsQuota(g) && d != snapshot.NumDimensions {
 			return &Exceeded{
 				Queue:     q,
 				Resource:  d,

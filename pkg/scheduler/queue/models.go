@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -66,4 +67,22 @@ func (q *Queue) HasInvalidModels() bool {
 		q = q.Parent
 	}
 	return q != nil
+}
+
+// needsQuota reports whether a gang has to stay within the quotas of the tree. The new cluster of a RayService may exceed the total quota
+// until the old one is gone, but it would keep a borrowed model for good.
+func (t *Tree) needsQuota(g *gang.Info) bool {
+	return g.NonPreemptible || (t.Model != "" && g.Ray.BecomesNonPreemptible)
+}
+
+// ExceededAfterUpgrade is like Exceeded for the new cluster of a RayService, which inherits the quota that the old cluster uses.
+func (t *Tree) ExceededAfterUpgrade(g *gang.Info, request, inherited snapshot.Resources, usage Usage) *Exceeded {
+	inherit := func(sign int64) {
+		for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
+			q.nonPreemptible = q.nonPreemptible.Sub(inherited.Times(sign))
+		}
+	}
+	inherit(1)
+	defer inherit(-1)
+	return t.Exceeded(g, request, usage)
 }

@@ -96,7 +96,7 @@ func (t *Tree) use(g *gang.Info, allocated, leaving snapshot.Resources) {
 			if g.IsAbandoned() {
 				q.Finished = q.Finished.Sub(leaving.Times(sign))
 			}
-			if g.NonPreemptible {
+			if t.needsQuota(g) {
 				q.nonPreemptible = q.nonPreemptible.Add(allocated.Times(sign))
 				q.NonPreemptibleLeaving = q.NonPreemptibleLeaving.Add(leaving.Times(sign))
 			}

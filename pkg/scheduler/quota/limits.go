@@ -83,11 +83,24 @@ func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage 
 }
 
 func (a *Accounts) exceededIn(t *queue.Tree, g *gang.Info, milliGPU int64, usage queue.Usage) *queue.Exceeded {
-	limit := t.Exceeded(g, gpus(milliGPU), usage)
+	limit := t.ExceededAfterUpgrade(g, gpus(milliGPU), gpus(a.inheritedBy(g, t.Model)), usage)
 	if limit != nil {
 		limit.Queue, limit.Model = a.queues.ByName[limit.Queue.Name], t.Model
 	}
 	return limit
+}
+
+// inheritedBy returns the thousandths of GPUs of a model whose quota passes to a gang at the end of its upgrade.
+func (a *Accounts) inheritedBy(g *gang.Info, model string) int64 {
+	if !g.Ray.BecomesNonPreemptible {
+		return 0
+	}
+	for _, old := range a.gangs {
+		if old.Ray.ServesTraffic && old.RootOwner.UID == g.RootOwner.UID && old.Queue == g.Queue && old.NonPreemptible {
+			return snapshot.GPUsOfModel(old.Running, model)
+		}
+	}
+	return 0
 }
 
 // ExceededByAmounts returns the limit that a gang would exceed with the thousandths of GPUs that a function gives for each named model, or
