@@ -23,7 +23,7 @@ type Cluster struct {
 	Queues   []*queuev2.Queue
 	Requests []*v1alpha1.CapacityRequest
 	Groups   []Group
-	Nodes    []*corev1.Node // Nodes includes those outside the groups. Limits does not need it.
+	Nodes    []*corev1.Node // Nodes includes those outside the groups. Limits needs it only for GPU models.
 	// Object returns an object of any kind, or nil.
 	Object func(types.UID) metav1.Object
 }
@@ -38,6 +38,7 @@ type Pod struct {
 type Group struct {
 	Name     string
 	GPUs     int64
+	GPUModel string
 	Price    float64 // Price is in dollars per hour.
 	Min, Max int
 	IsSpot   bool

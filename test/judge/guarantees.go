@@ -94,6 +94,7 @@ func (j *Guarantees) observe(isByCapmgr bool) {
 		j.checkMoves(w, isByCapmgr)
 		j.noteFailedStart(w, isByCapmgr)
 		j.checkProgress(w)
+		j.checkOneModel(w)
 	}
 	j.checkOwners()
 	j.checkWaits()

@@ -45,6 +45,7 @@ func (j *Limits) Check(c Cluster) []Violation {
 	steps := j.now.steps()
 	for _, s := range steps {
 		j.checkResources(s)
+		j.checkModels(s)
 		j.checkRates(s)
 		for _, l := range j.now.limitsOf(s.queue) {
 			j.checkScaling(l, s, steps)
@@ -107,24 +108,21 @@ func (j *Limits) checkResources(s *step) {
 		if r == nil {
 			r = &queuev2.QueueResources{}
 		}
-		running := j.now.runningIn(q.Name)
-		for _, resource := range []struct {
-			unit string
-			most float64
-			of   func(*pod) float64
-		}{
-			{"GPUs", r.GPU.Limit, gpusOf},
-			{"millicores", r.CPU.Limit, func(p *pod) float64 { return float64(p.MilliCPU) }},
-			{"megabytes", r.Memory.Limit, func(p *pod) float64 { return float64(p.Memory) / 1e6 }},
-		} {
-			used, added := total(running, resource.of), total(s.pods, resource.of)
-			if resource.most < 0 || added == 0 || used <= resource.most+rounding/2 {
-				continue
-			}
-			if added > total(j.lostAbove(s, q.Name, resource.most, resource.of), resource.of) {
-				j.exceeded(s, limit{queue: q.Name, unit: resource.unit, most: resource.most}.describe(used))
-			}
-		}
+		j.checkAmount(s, limit{queue: q.Name, unit: "GPUs", most: r.GPU.Limit}, gpusOf)
+		j.checkAmount(s, limit{queue: q.Name, unit: "millicores", most: r.CPU.Limit}, func(p *pod) float64 { return float64(p.MilliCPU) })
+		j.checkAmount(s, limit{queue: q.Name, unit: "megabytes", most: r.Memory.Limit}, func(p *pod) float64 { return float64(p.Memory) / 1e6 })
+	}
+}
+
+// checkAmount checks one limit on what the pods of a queue request. A negative limit is none.
+func (j *Limits) checkAmount(s *step, l limit, of func(*pod) float64) {
+	added := total(s.pods, of)
+	if l.most < 0 || added == 0 {
+		return
+	}
+	used := total(j.now.runningIn(l.queue), of)
+	if used > l.most+rounding/2 && added > total(j.lostAbove(s, l.queue, l.most, of), of) {
+		j.exceeded(s, l.describe(used))
 	}
 }
 

@@ -144,7 +144,7 @@ func (j *Guarantees) groupOnSale(w *workload) (found *Group, isCheapest bool) {
 		g := &j.now.Groups[k]
 		sale := j.OnSale(g.Name)
 		nodes := nodesFor(pods, len(w.fullDemand()), g, sale)
-		if nodes == 0 || g.IsSpot {
+		if nodes == 0 || g.IsSpot || !j.now.isOpenTo(w, g.GPUModel) {
 			continue
 		}
 		cost := float64(nodes) * g.Price

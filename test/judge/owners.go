@@ -76,7 +76,8 @@ func (j *Guarantees) borrowersFor(w *workload, needed float64) (victims []*pod) 
 		pods := only(job.pods, func(p *pod) bool { return p.runs() && holdsGPUs(p) })
 		borrowed := v.borrowedBy(rival) - total(only(victims, func(p *pod) bool { return v.isIn(p.queue, rival.Name) }), gpusOf)
 		isCoveredByQuota := total(pods, gpusOf) > 2*borrowed && v.gpusOfNoUseTo(w, rival) >= borrowed
-		if borrowed > 0 && !isCoveredByQuota {
+		mayBeProtected := slices.ContainsFunc(pods, func(p *pod) bool { return v.isNamed(p.model) && !v.isOpenTo(w, p.model) })
+		if (borrowed > 0 && !isCoveredByQuota && !mayBeProtected) || v.isModelBorrower(w, pods, victims, rival) {
 			victims = append(victims, pods...)
 		}
 	}
@@ -109,7 +110,7 @@ func (j *Guarantees) roomFor(w *workload, gone []*pod) map[string]float64 {
 	needed := total(w.fullDemand(), identity)
 	for _, n := range v.Nodes {
 		k := slices.IndexFunc(v.machines, func(m *machine) bool { return m.Node != nil && m.Node.Name == n.Name })
-		if !(Instance{Node: n}).isUsable() || !w.suits(n) || k >= 0 && !j.mayUse(w, v.machines[k], needed) {
+		if !(Instance{Node: n}).isUsable() || !w.suits(n) || !v.isOpenTo(w, modelOfNode(n)) || k >= 0 && !j.mayUse(w, v.machines[k], needed) {
 			continue
 		}
 		room[n.Name] = gpusOfNode(n) - total(only(v.podsOn(n.Name), func(p *pod) bool { return p.runs() && !slices.Contains(gone, p) }), gpusOf)

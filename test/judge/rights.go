@@ -87,6 +87,8 @@ func (j *Guarantees) mayStop(w *workload, needed float64, victim *workload, lost
 		return w.priority() > victim.priority()
 	case len(mine) == 0 || len(theirs) == 0:
 		return false
+	case j.ownsModelOf(w, needed, victim):
+		return true
 	}
 	borrowed := v.borrowedBy(theirs[len(theirs)-1]) + lost
 	return borrowed > rounding && (v.quotasCover(mine, needed) || v.borrowedBy(mine[len(mine)-1])+needed <= borrowed)

@@ -116,7 +116,7 @@ func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
 // the victim's room in a limit.
 func (s *stop) isPreemption() bool {
 	started := s.startedBy(s.preemptors)
-	hasUsedItsRoom := s.wasKeptWaiting || s.lackedRoomFor(started) || s.lackedRoomForNodesOf(started)
+	hasUsedItsRoom := s.wasKeptWaiting || s.lackedRoomFor(started) || s.neededModelRoom(started, nil) || s.lackedRoomForNodesOf(started)
 	return len(started) > 0 && (hasUsedItsRoom || slices.ContainsFunc(started, s.isOnItsNodes))
 }
 
@@ -213,6 +213,7 @@ func (j *Guarantees) judgeStop(s *stop) {
 	case s.isRenewal() && s.isBack():
 	case s.isPreemption():
 		j.checkTaker(s)
+		j.checkModelTaker(s)
 		j.checkChoice(s, s.preemptors)
 	case isMovedAside:
 		j.checkChoice(s, s.movers)

@@ -25,7 +25,7 @@ func (j *Guarantees) mayWaitForItsTurn(w *workload) bool {
 		}
 		return v.gpusIn(q.Name) > 0 && v.gpusIn(q.Name)+total(j.demandIn(q.Name), identity) > most
 	}
-	if slices.ContainsFunc(v.path(w.queue), isFull) || j.mayLackBudget(w) || j.isPaused(w) {
+	if slices.ContainsFunc(v.path(w.queue), isFull) || j.mayLackBudget(w) || j.isPaused(w) || j.waitsForNamedModel(w) {
 		return true
 	}
 	if len(v.Groups) == 0 {
@@ -59,7 +59,7 @@ func (j *Guarantees) demandIn(queue string) (sizes []float64) {
 func (j *Guarantees) isUsedUp(l limit, charges []charge) bool {
 	needed := l.sum(charges)
 	for _, size := range j.demandIn(l.queue) {
-		suitable := only(j.now.Groups, func(g Group) bool { return float64(g.GPUs) >= size && !g.IsSpot })
+		suitable := only(j.now.Groups, func(g Group) bool { return float64(g.GPUs) >= size && !g.IsSpot && !j.now.isNamed(g.GPUModel) })
 		if len(suitable) == 0 {
 			continue
 		}

@@ -73,7 +73,7 @@ func (j *Guarantees) checkChoice(s *stop, takers []*workload) {
 		case len(set) == 0:
 			j.violated(OwnQuota, "a stop is needless", "%s was stopped, although the work that has started did not need its GPUs", w.GetName())
 			return
-		case leavesTooLittle && gpus <= borrowed:
+		case leavesTooLittle && gpus <= borrowed, isForOtherQueues && !isMove && s.keepsModelQuota(set):
 			j.violated(OwnQuota, "a queue loses its quota", "%s was stopped, which took queue %s below its quota, although stopping %s would have done",
 				w.GetName(), w.queue, namesOf(set))
 			return
@@ -97,14 +97,24 @@ func (s *stop) mayAllBeStopped(set []candidate, takers []*workload) bool {
 		}
 		for _, taker := range takers {
 			theirs := s.after.branch(c.queue, taker.queue)
-			mayReclaim := len(theirs) > 0 && s.after.borrowedBy(theirs[len(theirs)-1]) > gone &&
-				s.after.quotasCover(s.after.path(taker.queue), total(s.started[taker], gpusOf))
+			mayReclaim := len(theirs) > 0 && s.hasBorrowed(c, theirs[len(theirs)-1], gone) &&
+				s.after.quotasCover(s.after.path(taker.queue), total(s.started[taker], gpusOf)) &&
+				!slices.ContainsFunc(s.after.models, func(m modelRules) bool {
+					return total(c.pods, m.gpusOf) > 0 && !s.after.modelQuotasCover(m, s.after.path(taker.queue), total(s.started[taker], gpusOf))
+				})
 			if outranks := taker.queue == c.queue && taker.priority() > c.priority(); !outranks && !mayReclaim {
 				return false
 			}
 		}
 	}
 	return true
+}
+
+// hasBorrowed reports whether the side of a job still borrows GPUs, in total or of the job's model, once some more of them have gone.
+func (s *stop) hasBorrowed(c candidate, side *queuev2.Queue, gone float64) bool {
+	return s.after.borrowedBy(side) > gone || slices.ContainsFunc(s.after.models, func(m modelRules) bool {
+		return m.covers(sharedModel(slices.Concat(c.pods, s.pods))) && s.after.modelBorrowedBy(m, side) > gone
+	})
 }
 
 // wouldDo reports whether the pods that some workloads have started would have fitted, and been within their limits, if a set of other jobs
@@ -135,13 +145,13 @@ func (s *stop) wouldDo(set []candidate, takers []*workload) bool {
 		staying := s.after.gpusIn(q.Name) + within(s.moving()) + within(s.pods) - within(freed)
 		return needsVictims && hasScalingLimit || within(started) > 0 && staying+within(started) > gpuLimitOf(q)
 	}
-	return fitInto(room, sizesOf(started)) && !slices.ContainsFunc(s.after.path(s.victim.queue), isExceeded)
+	return fitInto(room, sizesOf(started)) && !s.neededModelRoom(started, freed) && !slices.ContainsFunc(s.after.path(s.victim.queue), isExceeded)
 }
 
 // isOnNodeLike reports whether a pod is on a node of the same group as another pod, which works and is not outdated.
 func (p *pod) isOnNodeLike(other *pod) bool {
 	if p.machine == nil || other.machine == nil {
-		return p.machine == other.machine
+		return p.machine == other.machine && p.model == other.model
 	}
 	return p.machine.group.Name == other.machine.group.Name && p.machine.isUsable() && !p.machine.IsOutdated
 }

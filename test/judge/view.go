@@ -25,6 +25,7 @@ type view struct {
 	queues   map[string]*queuev2.Queue
 	// requests has the open CapacityRequests, and those that have appeared since the view before.
 	requests []*request
+	models   []modelRules
 	// firstQueues has the default queue in which each workload was first seen running. All views of a cluster share it.
 	firstQueues map[types.UID]string
 }
@@ -37,6 +38,8 @@ type pod struct {
 	controller metav1.Object
 	// queue is empty if the pod counts for no queue.
 	queue string
+	// model is the GPU model of its node. It is empty if that is unknown.
+	model string
 	// machine is nil unless the pod is on a node of a node group.
 	machine *machine
 	// isLeaving is true if the pod was deleted, or if its controller is about to do that.
@@ -71,9 +74,16 @@ func newView(c Cluster, before *view) *view {
 	for _, q := range c.Queues {
 		v.queues[q.Name] = q
 	}
-	byNode := v.addMachines()
+	byNode, modelOf := v.addMachines(), map[string]string{}
+	v.models = readModelRules(c.Queues)
+	for _, n := range c.Nodes {
+		modelOf[n.Name] = modelOfNode(n)
+	}
 	for _, object := range c.Pods {
 		p := v.newPod(object, before.byUID[object.UID])
+		if p.model = modelOf[p.Spec.NodeName]; p.model == "" && before.byUID[object.UID] != nil { // Its node may be gone.
+			p.model = before.byUID[object.UID].model
+		}
 		if p.machine = byNode[p.Spec.NodeName]; p.machine != nil {
 			p.machine.pods = append(p.machine.pods, p)
 		}
@@ -188,6 +198,10 @@ func (v *view) group(name string) *Group {
 // stoppedSince returns the pods that were running in an earlier view, and no longer are.
 func (v *view) stoppedSince(before *view) []*pod {
 	return only(before.pods, func(p *pod) bool { return p.runs() && (v.byUID[p.UID] == nil || v.byUID[p.UID].isLeaving) })
+}
+
+func (p *pod) priorityClass() string {
+	return cmp.Or(p.workload.GetLabels()[v1alpha1.PriorityClassLabel], p.Labels[v1alpha1.PriorityClassLabel], p.Spec.PriorityClassName)
 }
 
 func (p *pod) isBound() bool { return p.Spec.NodeName != "" }

@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -63,8 +62,7 @@ func (j *Guarantees) updateWorkloads() {
 	for _, p := range j.now.pods {
 		w := j.workloadOf(p)
 		if w == nil && !p.isLeaving && p.queue != "" {
-			w = &workload{Object: p.workload, queue: p.queue}
-			w.priorityClass = cmp.Or(w.GetLabels()[v1alpha1.PriorityClassLabel], p.Labels[v1alpha1.PriorityClassLabel], p.Spec.PriorityClassName)
+			w = &workload{Object: p.workload, queue: p.queue, priorityClass: p.priorityClass()}
 			j.workloads = append(j.workloads, w)
 		}
 		if w != nil {

@@ -35,7 +35,7 @@ func (w *World) visible() judge.Cluster {
 func (w *World) visibleGroup(configured *v1alpha1.NodeGroup) judge.Group {
 	g := w.Groups[configured.Name]
 	out := judge.Group{
-		Name: g.Name, GPUs: g.Shape.GPUs, Price: g.PricePerHour, IsSpot: g.CapacityType == v1alpha1.CapacityTypeSpot,
+		Name: g.Name, GPUs: g.Shape.GPUs, GPUModel: g.Shape.GPUModel, Price: g.PricePerHour, IsSpot: g.CapacityType == v1alpha1.CapacityTypeSpot,
 		Min: max(g.Min, int(configured.MinNodes)), Max: min(g.Max, int(*configured.MaxNodes)), HasReservations: len(g.Reservations) > 0,
 	}
 	if configured.HourlyPrice != nil {
