@@ -14,6 +14,9 @@ type team struct {
 	groups                    []market
 	config, cluster           object
 
+	// scarce is the number of L40S, which is 0 for a team with one GPU model.
+	scarce int
+
 	hasSpot, removesOldest, forbidsMoves bool
 	// competes is true if research and dev are equal teams that borrow from each other, and hasIdlePolicy if dev gives up idle GPUs.
 	competes, hasIdlePolicy bool
@@ -62,6 +65,9 @@ func drawTeam(d dice) team {
 	}
 	if d.seed%3 != 0 { // Unlike a chance, this also holds for the few fortnights that CI plays.
 		t.compete(d.about("competition"))
+	}
+	if d.seed%3 == 2 {
+		t.addModels(d.about("models"))
 	}
 	return t
 }

@@ -17,6 +17,7 @@ func (t team) drawWork(d dice) []episode {
 	}
 	all = append(all, t.drawService(d.about("chat"), peak))
 	all = append(all, t.drawTrainings(d, "research", "train")...)
+	all = append(all, t.drawWorkForScarceModel(d.about("scarce"))...)
 	if t.competes {
 		all = append(all, t.drawRivalWork(d.about("rival"))...)
 	}
