@@ -1,14 +1,17 @@
 package cluster
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
 // mustNotStartShort reports whether a gang is a RayJob that is about to start, and may need more for that than its minimum.
@@ -50,15 +53,35 @@ func (s *State) requireAllWorkers() {
 			if pods <= grp.Min {
 				continue
 			}
-			// The minimum of a bound gang never rises, but KubeRay goes on waiting for as long as the replicas are not lowered.
+			// This also applies to a job that is partly bound, because KubeRay goes on waiting for as long as the replicas are not lowered.
 			grp.Workers = new(*grp.Workers)
 			grp.Workers.MinReplicas = grp.Workers.ReplicasFor(pods)
-			if len(info.Running) == 0 {
+			if len(info.Running) == 0 || runningIn(info, grp) < pods {
 				grp.Min, grp.Workers.AddedForStart = pods, pods-grp.Min
+				g.BelowMinimumSince = cmp.Or(g.BelowMinimumSince, s.partlyBoundSince(info))
 			}
 		}
 		s.replaceGang(&g)
 	}
+}
+
+func runningIn(g *gang.Info, grp *snapshot.Subgroup) (n int) {
+	for _, p := range g.Running {
+		if p.Group == grp.Name {
+			n++
+		}
+	}
+	return n
+}
+
+// partlyBoundSince returns when a job last gained or lost a pod, or zero if it has none on a node. Its program has not begun, so it is
+// stopped like any gang that has never had its minimum, unless the rest is on its way.
+func (s *State) partlyBoundSince(g *gang.Info) (since time.Time) {
+	lostAt := s.Snapshot.Losses[g.ReplacedBy()].GoneAt()
+	for _, p := range g.Running {
+		since = times.Latest(since, times.Latest(cmp.Or(p.Started, s.Snapshot.Now), lostAt)) // A binding may not be confirmed yet.
+	}
+	return since
 }
 
 // podsForStart returns how many pods each subgroup needs for the start. A job that runs again gets no fewer than it had, even if it has
