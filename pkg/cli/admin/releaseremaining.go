@@ -307,7 +307,8 @@ func uninstallCommands(ctx context.Context, cluster client.Client, namespace str
 	_ = cluster.Get(ctx, client.ObjectKey{Namespace: namespace, Name: "capmgr"}, deployment) // Without it, Helm is the best guess.
 	application, _, _ := strings.Cut(deployment.Annotations["argocd.argoproj.io/tracking-id"], ":")
 	if application = cmp.Or(application, deployment.Labels["argocd.argoproj.io/instance"]); application == "" {
-		return []string{"helm uninstall capmgr --namespace " + namespace}
+		name := cmp.Or(deployment.Annotations["meta.helm.sh/release-name"], "capmgr")
+		return []string{overview.Command("helm", "uninstall", name, "--namespace", namespace)}
 	}
 	home, name, hasNamespace := strings.Cut(application, "_")
 	if !hasNamespace {

@@ -83,6 +83,15 @@ func TestInstancesWithWorkloadsAreOptional(t *testing.T) {
 	}
 }
 
+func TestUninstallNamesTheRelease(t *testing.T) {
+	c := clusterWith(t, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
+		Namespace: "system", Name: "capmgr", Annotations: map[string]string{"meta.helm.sh/release-name": "gpus"},
+	}})
+	if got := strings.Join(uninstallCommands(t.Context(), c, "system"), " "); got != "helm uninstall gpus --namespace system" {
+		t.Errorf("got %s", got)
+	}
+}
+
 func TestUninstallUnderArgoCD(t *testing.T) {
 	c := clusterWith(t, &appsv1.Deployment{ObjectMeta: metav1.ObjectMeta{
 		Namespace: "system", Name: "capmgr", Annotations: map[string]string{"argocd.argoproj.io/tracking-id": "gpus:apps/Deployment:system/capmgr"},
