@@ -27,6 +27,7 @@ func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 	d.Migrate(fields, formerFields)
 	config = &Config{}
 	d.Decode(fields, config)
+	keepSectionsNonEmpty(fields, config)
 	d.Warnings = append(d.Warnings, nodeGroupWarnings(config)...)
 	SetDefaults(config)
 	for _, err := range Validate(config) {
@@ -40,6 +41,18 @@ func ParseConfig(data []byte) (config *Config, warnings []string, err error) {
 		return nil, d.Warnings, &InvalidError{d.Errors}
 	}
 	return config, d.Warnings, nil
+}
+
+// keepSectionsNonEmpty tells a scaling section whose fields have no values from an empty one, which would lift all default limits. Such a
+// section remains when a number is deleted, or when a value of the chart removes a limit with null.
+func keepSectionsNonEmpty(fields map[string]any, c *Config) {
+	queues, _ := fields["queues"].(map[string]any)
+	for name, q := range c.Queues {
+		queue, _ := queues[name].(map[string]any)
+		if section, _ := queue["scaling"].(map[string]any); len(section) > 0 && q.Scaling != nil && q.Scaling.IsEmpty() {
+			q.Scaling.MinGPUs = new(int32(0)) // This is the default, so it has no other effect.
+		}
+	}
 }
 
 func nodeGroupWarnings(c *Config) (warnings []string) {

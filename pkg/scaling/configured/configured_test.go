@@ -39,6 +39,8 @@ func TestSectionReplacesOnlySomeDefaults(t *testing.T) {
 		"{spotPolicy: Cheapest}":             all,
 		"{preemptionDelay: 0s}":              all,
 		"{nodeGroups: [], maxNodes: {}}":     all,
+		"{maxGPUs: null}":                    all,
+		`{spotPolicy: ""}`:                   all,
 		"{nodeGroups: [g5]}":                 size + " maxMonthlyCost",
 		"{maxMonthlyCost: 9}":                size + " nodeGroups",
 		"{maxGPUs: 9}":                       "maxMonthlyCost nodeGroups",
