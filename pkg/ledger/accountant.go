@@ -39,6 +39,7 @@ func (a *Accountant) SetKeptNodes(keptFor map[string]string) { a.fleet.keptFor =
 // Observe counts the time until a snapshot, and takes note of it and of the steps that were planned for it. The first call
 // fills the gap since the end of the ledger.
 func (a *Accountant) Observe(s *snapshot.Snapshot, steps []plan.Step) {
+	before := a.fleet.snapshot.Gangs
 	if !a.hasStarted {
 		a.start(s)
 	} else {
@@ -47,6 +48,7 @@ func (a *Accountant) Observe(s *snapshot.Snapshot, steps []plan.Step) {
 		a.divide(s)
 		a.bookLateLaunches()
 	}
+	a.noteOutcomes(before, s.Gangs)
 	a.noteEvictions(steps)
 }
 

@@ -32,6 +32,9 @@ type Workload struct {
 	// Ended is the last time at which it ran. If it has finished without running, it is when the ledger noticed that.
 	Ended    time.Time `json:"ended,omitzero"`
 	Finished bool      `json:"finished,omitempty"`
+	// Outcome is how it has ended, and WasFailing is true if its pods did not work at that time. Earlier releases ignore both fields.
+	Outcome    Outcome `json:"outcome,omitempty"`
+	WasFailing bool    `json:"wasFailing,omitempty"`
 
 	// Wait is the time without running pods, before its start and between restarts.
 	Wait time.Duration `json:"wait,omitempty"`

@@ -197,7 +197,7 @@ func TestForgottenJob(t *testing.T) {
 	prints(t, "status --playground", "capmgr "+explain, note)
 	p.commandsAgree()
 	p.shows("/ui/workloads/default/rayjob/benchmark", "Finished now Still holds 2 GPUs")
-	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload finished", "3 h")
+	p.shows("/ui/workloads/?state=finished&q=benchmark", "1 workload ended", "3 h")
 	prints(t, "explain --playground rayjob/transcribe", "Deleting the finished rayjob/default/benchmark would free 2 GPUs")
 	if first := p.advice("transcribe")[0]; first.Setting != "kubectl -n default delete rayjob benchmark" || overview.HarmOf(first) != overview.Harmless {
 		t.Errorf("the first suggestion is %+v", first)

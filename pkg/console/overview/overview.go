@@ -60,9 +60,11 @@ type Overview struct {
 	// Problems has the worst problems, and MoreProblems counts the others.
 	Problems     []Problem `json:"problems"`
 	MoreProblems int       `json:"moreProblems,omitempty"`
-	// Waiting has the workloads that have waited longest, and MoreWaiting counts the others.
+	// Waiting has the workloads that are next in their queues, and MoreWaiting counts the others.
 	Waiting     []WaitingWorkload `json:"waiting"`
 	MoreWaiting int               `json:"moreWaiting,omitempty"`
+	// LongestWaitBegan is when the viewer's workload that has waited longest began to wait.
+	LongestWaitBegan time.Time `json:"-"`
 	// Running has the workloads with pods on nodes, the largest first. Only CompleteFor lists them.
 	Running []Workload `json:"running,omitempty"`
 
@@ -181,6 +183,11 @@ func (o *Overview) limitedTo(viewer Viewer, mostProblems, mostWaiting int) *Over
 	}
 	out.MoreProblems = len(problems) - len(out.Problems)
 	out.Waiting, out.MoreWaiting = v.waiting(c, mostWaiting)
+	for _, w := range c.waiters {
+		if since := w.WaitingSince(); v.sees(w.Gang) && (out.LongestWaitBegan.IsZero() || since.Before(out.LongestWaitBegan)) {
+			out.LongestWaitBegan = since
+		}
+	}
 	headline, detail := out.summarize(problems, c.expectedOf(viewer), c.History)
 	if n := v.starting(c); n > 0 {
 		detail = detail.Then("%s %s starting", plan.Count(n, "workload"), verb(n, "is", "are"))

@@ -36,10 +36,37 @@ type Workload struct {
 	// Runtime is the workload's declared runtime or deadline. It is zero if there is neither.
 	Runtime time.Duration `json:"runtimeNanoseconds,omitempty"`
 
+	// Ending says how it has ended, or that it is being deleted. It is empty for all other workloads.
+	Ending Ending `json:"-"`
 	// HasDashboard is true if it has a running Ray head.
 	HasDashboard bool `json:"-"`
 	// OfRayService is true if it is a RayCluster of a RayService.
 	OfRayService bool `json:"-"`
+}
+
+// Ending is the state of a workload that will not run again.
+type Ending string
+
+// These are the endings.
+const (
+	Finished Ending = "Finished"
+	Failed   Ending = "Failed"
+	Deleted  Ending = "Deleted"
+	NeverRan Ending = "Never ran"
+	// Ended is for a workload that is gone without a known result.
+	Ended Ending = "Ended"
+)
+
+func endingOf(g *snapshot.Gang) Ending {
+	switch {
+	case g.End != nil && g.End.HasFailed():
+		return Failed
+	case g.End != nil:
+		return Finished
+	case g.Deleted:
+		return Deleted
+	}
+	return ""
 }
 
 // PlaceText returns the place as in "12th", or "" if the workload has none.
@@ -88,8 +115,9 @@ type WorkloadDetails struct {
 	// Considered says why the waiting pods do not fit on the nodes and node groups. It is nil if the status has no such details.
 	Considered *plan.Details `json:"considered,omitempty"`
 
-	// Nodes has the nodes that it uses, or that were bought for it. It is empty unless the viewer may see nodes.
-	Nodes []Node `json:"-"`
+	// Nodes has the nodes that it uses or waits for, and the Hourly of each is what the workload pays. If there are none, ReleasedNodes has
+	// those that were bought for it and that no other workload has used since. Both are empty unless the viewer may see nodes.
+	Nodes, ReleasedNodes []Node `json:"-"`
 	// OpensQueue is true if the viewer may open the page of its queue.
 	OpensQueue bool `json:"-"`
 	// ForwardDashboard is the command that forwards a local port to its Ray dashboard. It is empty if there is none.
@@ -123,7 +151,13 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	if g.End != nil {
 		ended = g.End.At
 	}
-	w.History, w.Nodes = historyOf(in, v, g.Ref(), g.Created, ended), nodesOfGang(in, v, g.ID)
+	if in.Snapshot.Now.Sub(ended) < cleanupTime { // Its operator may well delete the pods by itself.
+		w.Help = nil
+	}
+	w.History = historyOf(in, v, g.Ref(), g.Created, ended, w.Ending)
+	if w.Nodes = nodesOfGang(in, v, g, status); len(w.Nodes) == 0 {
+		w.ReleasedNodes = releasedNodesOf(in, v, g.ID)
+	}
 	w.Queued = workloadsOf(in, v, func(other *snapshot.Gang) bool {
 		return other.Queue == g.Queue && (w.OpensQueue || v.sees(other))
 	})
@@ -157,7 +191,7 @@ func listedAs(g *snapshot.Gang) snapshot.ObjectRef {
 func (in Input) whenOf(status *plan.Status, w Workload) message.Text {
 	now, next := in.Snapshot.Now, statusText(status, status.NextAction)
 	switch {
-	case status.Reason == plan.Finished:
+	case w.Ending != "":
 		return message.Sentences(message.Plain("It will not run again"), next)
 	case w.Health == snapshot.Failing:
 		return next
@@ -242,6 +276,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status, place i
 		Expected: status.ExpectedStart(),
 		Runtime:  g.ExpectedRuntime,
 
+		Ending:       endingOf(g),
 		OfRayService: g.RootOwner.Kind == "RayService",
 		HasDashboard: rayHead(g) != nil,
 	}
@@ -269,6 +304,9 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status, place i
 		w.Since, w.Expected = started, g.ExpectedEnd
 	case status.Reason == plan.Running: // Its pods are being bound.
 		w.Running, w.Since, w.GPUs = true, in.Snapshot.Now, waiter{g, status}.gpus()
+		if g.ExpectedRuntime > 0 {
+			w.Expected = w.Since.Add(g.ExpectedRuntime)
+		}
 	default:
 		w.GPUs = waiter{g, status}.gpus()
 	}

@@ -7,24 +7,23 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/pkg/model/message"
-	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
 // PastWorkloadOf returns the details of a workload that is no longer scheduled. The caller must check that the viewer may see its namespace.
-func PastWorkloadOf(in Input, viewer Viewer, o snapshot.ObjectRef, queue string, created, ended time.Time) *WorkloadDetails {
+func PastWorkloadOf(in Input, viewer Viewer, o snapshot.ObjectRef, created time.Time, row Workload) *WorkloadDetails {
 	v := viewer.of(in)
 	return &WorkloadDetails{
-		Workload:   Workload{Queue: queue, Reason: plan.Finished, Since: ended},
-		Object:     o,
-		History:    historyOf(in, v, o, created, ended),
-		Nodes:      nodesOfGang(in, v, o.GangID()),
-		OpensQueue: v.opensQueue(queue) && in.Snapshot.Queue(queue) != nil,
+		Workload:      row,
+		Object:        o,
+		History:       historyOf(in, v, o, created, row.Since, row.Ending),
+		ReleasedNodes: releasedNodesOf(in, v, o.GangID()),
+		OpensQueue:    v.opensQueue(row.Queue) && in.Snapshot.Queue(row.Queue) != nil,
 	}
 }
 
 // historyOf returns what happened to a workload. ended is zero if it has not finished.
-func historyOf(in Input, v view, o snapshot.ObjectRef, created, ended time.Time) []Event {
+func historyOf(in Input, v view, o snapshot.ObjectRef, created, ended time.Time, how Ending) []Event {
 	out := []Event{{Time: created, Text: v.render(message.Plain("Created"))}}
 	for _, r := range in.History.records {
 		if slices.Contains(r.about, o.Object()) && !r.time.Before(created) {
@@ -32,7 +31,10 @@ func historyOf(in Input, v view, o snapshot.ObjectRef, created, ended time.Time)
 		}
 	}
 	if !ended.IsZero() {
-		out = append(out, Event{Time: ended, Text: v.render(message.Plain("Finished"))})
+		if how == NeverRan {
+			how = Ended
+		}
+		out = append(out, Event{Time: ended, Text: v.render(message.Plain(string(how)))})
 		slices.SortStableFunc(out, func(a, b Event) int { return a.Time.Compare(b.Time) })
 	}
 	return withoutRepetitions(out, in.Snapshot.Now)

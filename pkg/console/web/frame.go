@@ -93,7 +93,7 @@ func (f frame) title() string { return visible(f.Page.title()) + " · capmgr" }
 // not be enough, because a page also changes between cycles, for example when advice has been simulated.
 func (f frame) render() (parts []rendered, version string) {
 	digest := fnv.New64a()
-	for _, p := range append(f.Page.parts(f), f.hidden()) {
+	for _, p := range append(f.Page.parts(f), f.missing(), f.hidden()) {
 		r := p.rendered()
 		parts = append(parts, r)
 		_, _ = io.WriteString(digest, r.html) // A hash never fails.
@@ -158,5 +158,5 @@ func (f frame) live(version string) part {
 	at := f.Time.UTC().Format(time.TimeOnly)
 	return part{"live", element{"span", "live small quiet", g.Group{
 		h.Role("status"), h.Data("time", at), h.Data("version", version),
-		span("wide", g.Text("Live, ")), g.Text(at), span("wide", g.Text(" UTC"))}}}
+		g.Text("Live, " + at + " UTC")}}}
 }

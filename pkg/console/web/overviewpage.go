@@ -95,7 +95,7 @@ func (v overviewView) health() element {
 	}
 	longest := ""
 	if waiting > 0 {
-		longest = "for up to " + frame{Time: v.Time}.lasting(v.Waiting[0].Since)
+		longest = "for up to " + frame{Time: v.Time}.lasting(v.LongestWaitBegan)
 	}
 	return banner("Health and key figures", about,
 		g.If(v.GPUs.Total > 0, figure("GPUs in use", withUnit(gpus(v.GPUs.Used), " of "+gpus(v.GPUs.Total)), nodes)),

@@ -81,6 +81,9 @@ func (s *Server) serveEvents(w http.ResponseWriter, r *http.Request, p page) {
 	for {
 		next := s.next()
 		f, err := s.show(r, p)
+		if errors.Is(err, errNotFound) { // The stream stays open, because the object may be created again.
+			f.Page, err = missingView{isWorkload: strings.HasPrefix(r.URL.Path, "/ui/events/workloads/"), wasOpen: true}, nil
+		}
 		if err != nil && len(sent) == 0 {
 			s.fail(w, r, err)
 		}

@@ -212,7 +212,7 @@ func TestEvents(t *testing.T) {
 	s.Record(before.Snapshot, before.Plan)
 	next := listen(t, url+"/ui/events/")
 	for _, want := range []string{
-		"playground", "health", "problems", "waiting", "over-time", "teams", "queues", "activity", "nodes", "hidden", "live",
+		"playground", "health", "problems", "waiting", "over-time", "teams", "queues", "activity", "nodes", "missing", "hidden", "live",
 	} {
 		if got := next(); got.ID != want {
 			t.Errorf("got part %s, want %s", got.ID, want)

@@ -78,8 +78,11 @@ const (
 	isFinished = "Finished"
 )
 
-// stateOf is like phaseOf, but tells the workloads that are starting or failing from those that run.
+// stateOf is like phaseOf, but tells the workloads that are starting or failing from those that run, and says how a workload has ended.
 func stateOf(w workload) string {
+	if w.Ending != "" {
+		return string(w.Ending)
+	}
 	if phaseOf(w) == isRunning && w.Health != "" {
 		return string(w.Health)
 	}
@@ -97,5 +100,6 @@ func phaseOf(w workload) string {
 }
 
 func statePill(w workload) g.Node {
-	return pill(map[string]string{isWaiting: "warn", isRunning: "good", string(snapshot.Failing): "bad"}[stateOf(w)], stateOf(w))
+	tones := map[string]string{isWaiting: "warn", isRunning: "good", string(snapshot.Failing): "bad", string(overview.Failed): "bad"}
+	return pill(tones[stateOf(w)], stateOf(w))
 }

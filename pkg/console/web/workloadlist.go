@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"maps"
 	"math"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	h "maragu.dev/gomponents/html"
 
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -44,9 +46,10 @@ func (w listed) kind() string {
 
 // workloadsView lists workloads. The query parameters q, queue and state filter the list, and sort names the column to sort by.
 type workloadsView struct {
-	query  url.Values
-	rows   []listed
-	places map[string]place
+	query url.Values
+	// current and finished are the rows of two tables. Only a search shows both.
+	current, finished []listed
+	places            map[string]place
 	// queues and nodes are the other objects whose names match the search.
 	queues, nodes []string
 }
@@ -55,23 +58,29 @@ func (v workloadsView) title() string { return "Workloads" }
 
 func (v workloadsView) showsFinished() bool { return v.query.Get("state") == "finished" }
 
+func (v workloadsView) search() string { return strings.ToLower(strings.TrimSpace(v.query.Get("q"))) }
+
 func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overview.Input, o *overview.Overview) (view, error) {
 	v := workloadsView{query: r.URL.Query(), places: placesOf(o.QueuesFor(viewer))}
 	v.query.Del("version") // Requests for updates add this parameter, and it must not end up in links.
-	var err error
-	if v.showsFinished() {
-		v.rows, err = s.finishedFor(r, o, currentFor(in, viewer))
-	} else {
-		v.rows = currentFor(in, viewer)
-	}
-	search := strings.ToLower(strings.TrimSpace(v.query.Get("q")))
+	search, queue, state := v.search(), v.query.Get("queue"), v.query.Get("state")
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), search) }
-	queue, state := v.query.Get("queue"), v.query.Get("state")
-	v.rows = slices.DeleteFunc(v.rows, func(w listed) bool {
+	isFilteredOut := func(w listed) bool {
 		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.kind(), w.Queue, w.User}, matches) ||
 			queue != "" && !slices.Contains(strings.Fields(v.places[w.Queue].Path), queue) ||
 			state != "" && !strings.EqualFold(phaseOf(w.workload), state)
-	})
+	}
+	var err error
+	switch {
+	case v.showsFinished():
+		v.finished, err = s.finishedFor(r, in, o, currentFor(in, viewer), search != "")
+	case search != "" && state == "":
+		v.finished, err = s.finishedFor(r, in, o, nil, true) // The workloads whose pods remain are among the current ones.
+		fallthrough
+	default:
+		v.current = currentFor(in, viewer)
+	}
+	v.current, v.finished = slices.DeleteFunc(v.current, isFilteredOut), slices.DeleteFunc(v.finished, isFilteredOut)
 	if search == "" {
 		return v, err
 	}
@@ -99,7 +108,9 @@ func currentFor(in overview.Input, viewer overview.Viewer) []listed {
 
 // finishedFor returns the viewer's recently finished workloads, newest first. For the ledger, a workload is unfinished as long
 // as its pods remain, so the current workloads say which of those have finished.
-func (s *Server) finishedFor(r *http.Request, o *overview.Overview, current []listed) (rows []listed, _ error) {
+func (s *Server) finishedFor(
+	r *http.Request, in overview.Input, o *overview.Overview, current []listed, includesOld bool,
+) (rows []listed, _ error) {
 	l, viewer, err := s.ledgerFor(r, o)
 	if errors.Is(err, errNoLedger) {
 		return nil, nil
@@ -113,16 +124,19 @@ func (s *Server) finishedFor(r *http.Request, o *overview.Overview, current []li
 			remaining[w.object()] = w.workload
 		}
 	}
-	for _, w := range s.answers.recent(l) {
+	exists, recorded := existingWorkloads(in.Snapshot), s.answers.recent
+	if includesOld {
+		recorded = s.answers.kept
+	}
+	for _, w := range recorded(l) {
 		switch row, remains := remaining[w.Ref.Object()]; {
 		case !viewer.Namespaces(w.Ref.Namespace):
 		case !w.Finished && remains:
 			row.Runtime = max(0, w.Runtime-max(0, w.Ended.Sub(row.Since))) // The ledger counts the time since its end as runtime.
 			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
-		case w.Finished:
-			name := message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object()}}
-			row := workload{Name: name, Queue: w.Queue, Reason: plan.Finished, GPUs: w.MilliGPUs, Since: w.Ended, Runtime: w.Runtime}
-			row.User = w.User
+		case w.Finished || hasJustGone(w, l, exists):
+			row = pastRowOf(w)
+			row.Since = cmp.Or(row.Since, l.AsOf)
 			rows = append(rows, listed{row, w.Wait, w.Usage.Total().Cost})
 		}
 	}
@@ -138,21 +152,37 @@ func (v workloadsView) parts(f frame) []part {
 		}
 		return g.If(len(names) > 0, para("found", links))
 	}
-	title := plan.Count(len(v.rows), "workload")
-	if v.showsFinished() {
-		isOlder := func(w listed) bool { return w.Running && f.Time.Sub(w.Since) > finishedPeriod }
-		title += " finished in the last 7 days"
-		if slices.ContainsFunc(v.rows, isOlder) {
-			title += ", or earlier but with pods left"
-		}
+	limit := func(rows []listed) g.Node {
+		return g.If(len(rows) > maxListed, note("Only the first "+overview.Thousands(maxListed)+" are shown"))
 	}
 	return []part{
 		{"workload-filters", banner("Filters", g.Group{h.H1(g.Text(v.title())), v.filters()})},
-		{"workload-list", section("h-list", true,
-			heading("h-list", title, g.If(len(v.rows) > maxListed, note("Only the first "+overview.Thousands(maxListed)+" are shown"))),
+		{"workload-list", section("h-list", !v.showsFinished(), heading("h-list", v.currentTitle(), limit(v.current)),
 			found("Matching queues", "queues", v.queues), found("Matching nodes", "nodes", v.nodes),
-			g.If(len(v.rows) > 0, v.table(f)))},
+			g.If(len(v.current) > 0, v.table(v.current, v.currentColumns(f))))},
+		{"finished-list", section("h-finished", v.showsFinished() || len(v.finished) > 0,
+			heading("h-finished", v.finishedTitle(f), limit(v.finished)),
+			g.If(len(v.finished) > 0, v.table(v.finished, v.finishedColumns(f))))},
 	}
+}
+
+func (v workloadsView) currentTitle() string {
+	if len(v.finished) > 0 {
+		return plan.Count(len(v.current), "current workload")
+	}
+	return plan.Count(len(v.current), "workload")
+}
+
+func (v workloadsView) finishedTitle(f frame) string {
+	period := finishedPeriod
+	if v.search() != "" {
+		period = ledger.DetailDays * ledger.Day
+	}
+	title := fmt.Sprintf("%s ended in the last %d days", plan.Count(len(v.finished), "workload"), period/ledger.Day)
+	if slices.ContainsFunc(v.finished, func(w listed) bool { return w.Running && f.Time.Sub(w.Since) > period }) {
+		title += ", or earlier but with pods left"
+	}
+	return title
 }
 
 // link returns the address of the list with one parameter changed.
@@ -169,7 +199,7 @@ func (v workloadsView) filters() g.Node {
 	}
 	keep := func(key string) g.Node { return h.Input(h.Type("hidden"), h.Name(key), h.Value(v.query.Get(key))) }
 	return h.Form(h.Class("filters"), h.Action("/ui/workloads/"), keep("state"), keep("sort"),
-		div("tabs", tab("Current", ""), tab("Waiting", "waiting"), tab("Running", "running"), tab("Finished", "finished")),
+		div("tabs", tab("Current", ""), tab("Waiting", "waiting"), tab("Running", "running"), tab("Ended", "finished")),
 		h.Select(h.Name("queue"), h.Aria("label", "Queue"), h.Option(h.Value(""), g.Text("All queues")),
 			g.Map(slices.Sorted(maps.Keys(v.places)), func(name string) g.Node {
 				return h.Option(g.If(name == v.query.Get("queue"), h.Selected()), g.Text(name))
@@ -190,42 +220,68 @@ func by[T cmp.Ordered](value func(listed) T) func(a, b listed) int {
 	return func(a, b listed) int { return cmp.Compare(value(a), value(b)) }
 }
 
-func (v workloadsView) columns(f frame) []sortable {
-	of := func(c column[workload]) column[listed] {
-		return column[listed]{c.name, c.class, func(w listed) g.Node { return c.cell(w.workload) }}
-	}
+// listedColumn adapts a column that other tables have too.
+func listedColumn(c column[workload]) column[listed] {
+	return column[listed]{c.name, c.class, func(w listed) g.Node { return c.cell(w.workload) }}
+}
+
+var bySince = by(func(w listed) int64 { return w.Since.Unix() })
+
+// firstColumns returns the columns that both tables begin with.
+func (v workloadsView) firstColumns(f frame) []sortable {
 	text := func(name string, value func(listed) string) sortable {
 		return sortable{textColumn(name, "wide quiet", value), strings.ToLower(name), by(value)}
 	}
+	name := func(w listed) g.Node { return g.Group{linked(w.Name), f.narrowDetails(w.workload)} }
+	state := func(w listed) g.Node {
+		return h.Span(g.If(w.Ending == "", h.Title(string(w.Reason))), statePill(w.workload))
+	}
+	return []sortable{
+		{column[listed]{nameColumn.name, nameColumn.class, name}, "name", by(func(w listed) string { return w.object().Name })},
+		{listedColumn(userColumn), "user", by(func(w listed) string { return w.User })},
+		{listedColumn(queueColumn(v.places, "wide")), "queue", by(func(w listed) string { return w.Queue })},
+		{listedColumn(placeColumn), "place", by(func(w listed) int { return cmp.Or(w.Place, math.MaxInt) })},
+		text("Namespace", func(w listed) string { return w.object().Namespace }),
+		text("Kind", listed.kind),
+		{listedColumn(gpusColumn), "gpus", by(func(w listed) int64 { return -w.GPUs })},
+		{column[listed]{"State", "", state}, "state", by(func(w listed) string { return stateOf(w.workload) })},
+	}
+}
+
+// narrowDetails returns a line for the most important columns that a phone has no room for.
+func (f frame) narrowDetails(w workload) g.Node {
+	details := []string{w.Queue, w.User}
+	switch {
+	case w.Reason == plan.Finished:
+		details = append(details, "ended "+f.clock(w.Since))
+	case w.Expected.IsZero():
+	case w.Running:
+		details = append(details, "ends "+f.clock(w.Expected))
+	default:
+		details = append(details, "starts "+f.clock(w.Expected))
+	}
+	return div("narrow small quiet", g.Text(strings.Join(slices.DeleteFunc(details, func(s string) bool { return s == "" }), ", ")))
+}
+
+func (v workloadsView) currentColumns(f frame) []sortable {
+	return append(v.firstColumns(f),
+		sortable{listedColumn(f.ageColumn("Time in state", "wide")), "since", bySince},
+		sortable{listedColumn(f.expectedColumn("Starts or ends", "wide")), "expected", by(expectedOrder)},
+		sortable{listedColumn(costColumn), "cost", by(func(w listed) snapshot.Dollars { return -w.Hourly })},
+		sortable{column: column[listed]{"", "wide nowrap", dashboardLink}})
+}
+
+func (v workloadsView) finishedColumns(f frame) []sortable {
 	duration := func(name string, value func(listed) time.Duration) sortable {
 		cell := textColumn(name, "nowrap wide", func(w listed) string { return overview.Duration(value(w)) })
 		return sortable{cell, strings.ToLower(name), by(func(w listed) time.Duration { return -value(w) })}
 	}
-	all := []sortable{
-		{of(nameColumn), "name", by(func(w listed) string { return w.object().Name })},
-		{of(userColumn), "user", by(func(w listed) string { return w.User })},
-		{of(queueColumn(v.places, "wide")), "queue", by(func(w listed) string { return w.Queue })},
-		{of(placeColumn), "place", by(func(w listed) int { return cmp.Or(w.Place, math.MaxInt) })},
-		text("Namespace", func(w listed) string { return w.object().Namespace }),
-		text("Kind", listed.kind),
-		{of(gpusColumn), "gpus", by(func(w listed) int64 { return -w.GPUs })},
-	}
-	since := by(func(w listed) int64 { return w.Since.Unix() })
-	if v.showsFinished() {
-		return append(all,
-			duration("Waited", func(w listed) time.Duration { return w.waited }),
-			duration("Ran", func(w listed) time.Duration { return w.Runtime }),
-			sortable{textColumn("Ended", "nowrap", func(w listed) string { return f.clock(w.Since) }), "since", since},
-			sortable{textColumn("Cost", "num", func(w listed) string { return overview.Sum(w.total) }), "cost",
-				by(func(w listed) snapshot.Dollars { return -w.total })})
-	}
-	state := func(w listed) g.Node { return h.Span(h.Title(string(w.Reason)), statePill(w.workload)) }
-	return append(all,
-		sortable{column[listed]{"State", "", state}, "state", by(func(w listed) string { return stateOf(w.workload) })},
-		sortable{of(f.ageColumn("Time in state", "wide")), "since", since},
-		sortable{of(f.expectedColumn("Starts or ends", "wide")), "expected", by(expectedOrder)},
-		sortable{of(costColumn), "cost", by(func(w listed) snapshot.Dollars { return -w.Hourly })},
-		sortable{column: column[listed]{"", "wide nowrap", dashboardLink}})
+	return append(v.firstColumns(f),
+		duration("Waited", func(w listed) time.Duration { return w.waited }),
+		duration("Ran", func(w listed) time.Duration { return w.Runtime }),
+		sortable{textColumn("Ended", "nowrap wide", func(w listed) string { return f.clock(w.Since) }), "since", bySince},
+		sortable{textColumn("Cost", "num", func(w listed) string { return overview.Sum(w.total) }), "cost",
+			by(func(w listed) snapshot.Dollars { return -w.total })})
 }
 
 // expectedOrder sorts the workloads without an expected time last.
@@ -242,11 +298,11 @@ func dashboardLink(w listed) g.Node {
 }
 
 // table renders the rows, sorted by the column in the sort parameter. A minus sign before the column's key reverses the order.
-func (v workloadsView) table(f frame) g.Node {
+func (v workloadsView) table(unsorted []listed, all []sortable) g.Node {
 	key, isReversed := strings.CutPrefix(v.query.Get("sort"), "-")
-	rows, headers := slices.Clone(v.rows), map[string]g.Node{}
+	rows, headers := slices.Clone(unsorted), map[string]g.Node{}
 	var columns []column[listed]
-	for _, c := range v.columns(f) {
+	for _, c := range all {
 		if isUnused(c.name, rows, func(w listed) workload { return w.workload }) {
 			continue
 		}

@@ -37,7 +37,7 @@ func (s *Server) viewWorkload(r *http.Request, viewer overview.Viewer, in overvi
 		v.Charged = usage.ChargedTo(l, in.Snapshot, w.Object.GangID())
 		v.Cost = max(v.Cost, v.Charged.Total().Cost)
 	}
-	if !w.Running && s.Advise != nil {
+	if !w.Running && w.Ending == "" && s.Advise != nil {
 		v.Changes = overview.ChangesFor(in, viewer, s.changesFor(in, w.Object.GangID()))
 	}
 	return v, nil
@@ -73,8 +73,11 @@ func (v workloadView) banner(f frame) element {
 			g.If(v.User != "", g.Text(", user "+v.User))),
 	}
 	age := figure(stateOf(v.Workload)+" for", g.Text(f.lasting(v.Since)), "since "+f.clock(v.Since))
-	if v.Reason == plan.Finished {
-		age = figure("Finished", withUnit(f.lasting(v.Since), " ago"), f.clock(v.Since))
+	switch {
+	case v.Reason == plan.Finished:
+		age = figure("Ended", withUnit(f.lasting(v.Since), " ago"), f.clock(v.Since))
+	case v.Ending != "": // The time of the deletion is not known.
+		age = nil
 	}
 	lost := v.Charged.Parts[ledger.Lost].Cost
 	next, gpuState, costName := "Starts", "needed to start", "Cost so far"
@@ -86,15 +89,15 @@ func (v workloadView) banner(f frame) element {
 	}
 	return banner("State and cost", about, age,
 		g.If(v.Place > 0, figure("Place", g.Text(v.PlaceText()), "in its queue")),
-		g.If(!v.Expected.IsZero() && v.Reason != plan.Finished, figure(next, g.Text(f.clock(v.Expected)), "estimated")),
+		g.If(!v.Expected.IsZero() && v.Ending == "", figure(next, g.Text(f.clock(v.Expected)), "estimated")),
 		figure("GPUs", g.Text(gpus(v.GPUs)), gpuState),
 		g.If(v.Hourly != 0, figure("Cost now", perHour(v.Hourly), "")),
 		g.If(v.Hourly != 0 || v.Cost != 0, figure(costName, g.Text(overview.Sum(v.Cost)), "in all runs")),
 		g.If(lost > 0, figure("Lost in restarts", g.Text(overview.Sum(lost)), "")))
 }
 
-// isOver reports whether the workload has finished, and its pods are gone.
-func (v workloadView) isOver() bool { return v.Reason == plan.Finished && !v.Running }
+// isOver reports whether the workload will not run again, and its pods are gone.
+func (v workloadView) isOver() bool { return v.Ending != "" && !v.Running }
 
 func (v workloadView) answer() element {
 	line := func(name string, text message.Spans) g.Node {
@@ -104,7 +107,8 @@ func (v workloadView) answer() element {
 	if v.Running || v.isOver() {
 		why, when = "Now", "What comes next"
 	}
-	return section("h-status", true, heading("h-status", "Status", h.Code(h.Class("quiet"), g.Text(plan.Status{Reason: v.Reason, Health: v.Health}.State()))),
+	reason := h.Code(h.Class("quiet"), g.Text(plan.Status{Reason: v.Reason, Health: v.Health}.State()))
+	return section("h-status", true, heading("h-status", "Status", g.If(v.Ending == "", reason)),
 		h.Dl(h.Class("answer"), line(why, v.Why), line(when, v.When), line("What you can do", v.Help)),
 		g.If(len(v.Background) > 0, h.Details(h.Class("background"), h.Summary(g.Text("Background")), h.P(sentence(v.Background)))))
 }
@@ -156,7 +160,7 @@ func (v workloadView) dashboard(f frame) element {
 
 func (v workloadView) history(f frame) element {
 	var expected []overview.Event
-	if !v.Expected.IsZero() {
+	if !v.Expected.IsZero() && v.Ending == "" {
 		text := "Expected to start"
 		if v.Running {
 			text = "Expected to end"
@@ -164,7 +168,7 @@ func (v workloadView) history(f frame) element {
 		expected = append(expected, overview.Event{Time: v.Expected, Text: message.Spans{{Text: text}}})
 	}
 	now := stateOf(v.Workload)
-	if v.Reason == plan.Finished && v.Running {
+	if v.Ending != "" && v.Running {
 		now = "Still has pods"
 		if v.GPUs > 0 {
 			now = "Still holds " + snapshot.FormatGPUs(v.GPUs)
@@ -206,15 +210,20 @@ func (v workloadView) nodes() element {
 	for _, n := range v.Nodes {
 		hourly += n.Hourly
 	}
-	more := len(v.Nodes) - maxTiles
-	return section("h-capacity", len(v.Nodes) > 0, heading("h-capacity", "Nodes", note(cost(hourly))),
-		h.Ul(h.Class("tiles"), g.Map(v.Nodes[:min(len(v.Nodes), maxTiles)], nodeTile)),
+	title, nodes := "Nodes", v.Nodes
+	if len(nodes) == 0 {
+		title, nodes = "Nodes that it has released", v.ReleasedNodes
+	}
+	more := len(nodes) - maxTiles
+	return section("h-capacity", len(nodes) > 0, heading("h-capacity", title, g.If(hourly > 0, note("It pays "+cost(hourly)))),
+		h.Ul(h.Class("tiles"), g.Map(nodes[:min(len(nodes), maxTiles)], nodeTile)),
 		g.If(more > 0, para("after quiet", g.Text("and "+plan.Count(more, "more node")))))
 }
 
 func nodeTile(n overview.Node) g.Node {
 	states := map[overview.NodeState]g.Node{
 		overview.NodeComing:     pill("warn", "Booting"),
+		overview.NodeReady:      pill("warn", "Ready"),
 		overview.NodeInUse:      pill("good", "In use"),
 		overview.NodeIdle:       pill("", "Idle"),
 		overview.NodeUnusable:   pill("bad", "Unusable"),

@@ -167,6 +167,9 @@ type End struct {
 	At    time.Time // At is zero if the owner's status has no time.
 }
 
+// HasFailed reports whether the owner calls its end a failure.
+func (e *End) HasFailed() bool { return strings.Contains(strings.ToLower(e.State), "fail") }
+
 // VictimCapacityReservation is how long a gang has a claim to the capacity of its victims.
 const VictimCapacityReservation = 10 * time.Minute
 
