@@ -120,10 +120,13 @@ func (p *Session) runExperiment(id string) (page string, err error) {
 		return "", fmt.Errorf("this playground has no experiment %q", id)
 	}
 	e := experiments[k]
-	p.mu.Lock() // The clock must not read a file that is half written.
+	if p.Reload() != nil {
+		return "/ui/", nil //nolint:nilerr // The overview says which file has to be corrected first.
+	}
+	p.filesMu.Lock() // The clock must not read a file that is half written.
 	if !p.isDone(e) {
 		err = os.WriteFile(filepath.Join(p.Dir, e.File), exampleFile(e.File), 0o600)
 	}
-	p.mu.Unlock()
+	p.filesMu.Unlock()
 	return e.Page, cmp.Or(err, p.Reload())
 }

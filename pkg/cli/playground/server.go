@@ -33,7 +33,7 @@ func (p *Session) setUpPage() {
 	p.Page.Ledger = p.ledger.Load
 	p.Page.Playground = &web.Playground{
 		Speed: p.Speed, Directory: p.Dir + string(filepath.Separator), Experiments: p.experiments, Run: p.runExperiment,
-		IsExample: p.isExample,
+		IsExample: p.isExample, FilesError: func() error { return *p.filesError.Load() },
 	}
 	p.Page.WebhookError = func() string { return "" }
 	p.Page.Viewer = func(*http.Request, []string) (overview.Viewer, error) {

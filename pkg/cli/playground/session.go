@@ -47,11 +47,17 @@ type Session struct {
 	// ledger is replaced whenever the clock has moved, so that pages need not wait for the simulation.
 	ledger atomic.Pointer[ledger.Ledger]
 
-	mu      sync.Mutex
-	cluster *simulated.Playground
+	// filesError is the cause of the last error of Reload, or points to nil.
+	filesError atomic.Pointer[error]
+
+	// filesMu is separate from mu, so that checking unchanged files does not wait for the simulation. It is taken first.
+	filesMu sync.Mutex
 	// files has the text that was last read from each path. If the files could not be applied, invalid says why.
 	files   map[string]string
 	invalid error
+
+	mu      sync.Mutex
+	cluster *simulated.Playground
 }
 
 // NewSession builds the cluster and applies the files. If the directory has none, it writes the initial ones.
@@ -64,6 +70,7 @@ func NewSession(ctx context.Context, o Options, out io.Writer) (*Session, error)
 	if p.isExample {
 		start.Time = exampleBegins
 	}
+	p.filesError.Store(new(error))
 	p.setUpPage()
 	p.cluster, err = simulated.New(start, func(s *snapshot.Snapshot, done *plan.Plan) {
 		p.last.Store(&decision{s, done.Statuses})
@@ -171,14 +178,16 @@ func (p *Session) State() *simulate.ClusterSnapshot {
 
 // Reload applies the files if they have changed.
 func (p *Session) Reload() error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	p.filesMu.Lock()
+	defer p.filesMu.Unlock()
 	files, err := p.readFiles()
 	if err == nil && !maps.Equal(files, p.files) {
 		p.invalid = p.apply(files)
 		p.files = files
 	}
-	if err := cmp.Or(err, p.invalid); err != nil {
+	err = cmp.Or(err, p.invalid)
+	p.filesError.Store(&err)
+	if err != nil {
 		return fmt.Errorf("the files of the playground are not applied: %w", err)
 	}
 	return nil
@@ -190,6 +199,7 @@ func (p *Session) apply(files map[string]string) error {
 		return fmt.Errorf("configuration %s is invalid:\n%w", p.configPath(), err)
 	}
 	var all []runtime.Object
+	pathOf := map[runtime.Object]string{}
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		if path == p.configPath() {
 			continue
@@ -202,8 +212,17 @@ func (p *Session) apply(files map[string]string) error {
 			fmt.Fprintf(p.out, "%s: not simulated: %s\n", path, strings.Join(leftOut, ", "))
 		}
 		all = append(all, objects...)
+		for _, o := range objects {
+			pathOf[o] = path
+		}
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
 	changes, err := p.cluster.Sync(loaded, all)
+	var invalid *simulated.InputError
+	if errors.As(err, &invalid) {
+		err = fmt.Errorf("%s: %w", cmp.Or(pathOf[invalid.Manifest], p.configPath()), err)
+	}
 	if p.files != nil && len(changes) > 0 {
 		fmt.Fprintf(p.out, "%s  %s\n", p.cluster.Now().UTC().Format("15:04"), strings.Join(changes, ", "))
 	}

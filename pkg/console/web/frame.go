@@ -92,8 +92,13 @@ func (f frame) title() string { return visible(f.Page.title()) + " · capmgr" }
 // render returns the parts of the main area, and a version that differs whenever one of them does. The time of the cycle would
 // not be enough, because a page also changes between cycles, for example when advice has been simulated.
 func (f frame) render() (parts []rendered, version string) {
+	var all []part
+	if f.Playground != nil {
+		all = append(all, f.Playground.filesError())
+	}
+	all = append(all, f.Page.parts(f)...)
 	digest := fnv.New64a()
-	for _, p := range append(f.Page.parts(f), f.missing(), f.hidden()) {
+	for _, p := range append(all, f.missing(), f.hidden()) {
 		r := p.rendered()
 		parts = append(parts, r)
 		_, _ = io.WriteString(digest, r.html) // A hash never fails.

@@ -21,6 +21,8 @@ type Playground struct {
 	IsExample bool
 	// Experiments returns what the user can try. It must not wait for the simulation.
 	Experiments func() []Experiment
+	// FilesError says why the files are not applied, and is nil if they are. It must not wait for the simulation.
+	FilesError func() error
 	// Run applies the experiment with the given ID, and returns the path of the page that shows its effect.
 	Run func(id string) (page string, err error)
 }
@@ -35,6 +37,18 @@ type Experiment struct {
 	// Page is the path of the page that shows its effect.
 	Page string
 	Done bool
+}
+
+// filesError returns a part of every page, because any of them may be open while the user edits a file.
+func (p *Playground) filesError() part {
+	var text string
+	if err := p.FilesError(); err != nil {
+		text = err.Error()
+	}
+	return part{"playground-files", section("h-files", text != "",
+		div("head", h.H2(h.ID("h-files"), h.Class("bad"), g.Text("Your last change is not applied"))),
+		h.Pre(h.Role("alert"), g.Text(text)),
+		para("after quiet", g.Text("The cluster keeps running with the earlier files until you correct this.")))}
 }
 
 // card introduces the playground. It is hidden in a real cluster, where p is nil.
@@ -56,15 +70,16 @@ func (p *Playground) card() element {
 		div("head", h.H2(h.ID("h-playground"), g.Text(title)),
 			span("small quiet", g.Text("This cluster is simulated, and buys nothing. "+clock+" To change it, edit the files in "),
 				h.Code(g.Text(p.Directory)))),
-		g.If(len(experiments) > 0, h.Ol(h.Class("experiments"), g.Map(experiments, Experiment.node))),
+		g.If(len(experiments) > 0, h.Ol(h.Class("experiments"), g.Map(experiments, p.experiment))),
 		g.If(isOver, para("after small", g.Text("No suggestion is left. To start again, stop the playground with Ctrl-C and run the same "+
 			"command again. To undo all changes as well, first delete the directory "), h.Code(g.Text(p.Directory)))))
 	card.class += " playground"
 	return card
 }
 
-func (e Experiment) node() g.Node {
-	action := h.Form(h.Method("post"), h.Action(overview.ExperimentsPath+e.ID), h.Button(h.Title("This adds "+e.File), g.Text("Try it")))
+func (p *Playground) experiment(e Experiment) g.Node {
+	action := h.Form(h.Method("post"), h.Action(overview.ExperimentsPath+e.ID),
+		h.Button(h.Title("This adds "+e.File), g.If(p.FilesError() != nil, h.Disabled()), g.Text("Try it")))
 	if e.Done {
 		action = moreLink(e.Page, "Watch")
 	}

@@ -38,17 +38,27 @@ func keyOfManifest(m store.Object) manifestKey {
 	}}
 }
 
+// InputError says which input of Sync is invalid.
+type InputError struct {
+	error
+
+	// Manifest is nil if the error is in the configuration.
+	Manifest runtime.Object
+}
+
+func (e *InputError) Unwrap() error { return e.error }
+
 // Sync applies everything that has changed since the last call, like kubectl apply --prune, and returns a description of each
 // change. If any input is invalid, it changes nothing.
 func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (changes []string, _ error) {
 	cluster := p.Snapshot()
 	config, err := simulate.ExpandNodePools(config, cluster, nil)
 	if err != nil {
-		return nil, err
+		return nil, &InputError{err, nil}
 	}
 	groups, err := simulate.GroupsOf(config, cluster, nil)
 	if err != nil {
-		return nil, err
+		return nil, &InputError{err, nil}
 	}
 	manifests, err := p.checkManifests(objects)
 	if err != nil {
@@ -75,8 +85,11 @@ func (p *Playground) Sync(config *v1alpha1.Config, objects []runtime.Object) (ch
 		case !reflect.DeepEqual(old, m):
 			changes, err = append(changes, key.String()+" changed"), patch(p.world, old, m)
 		}
+		if err != nil && manifests[key] != nil {
+			return changes, &InputError{fmt.Errorf("%s: %w", key, err), manifests[key]}
+		}
 		if err != nil {
-			return changes, fmt.Errorf("%s: %w", key, err)
+			return changes, fmt.Errorf("delete %s: %w", key, err)
 		}
 	}
 	return changes, p.clock.Schedule()
@@ -94,15 +107,15 @@ func (p *Playground) checkManifests(objects []runtime.Object) (map[manifestKey]s
 	for _, o := range objects {
 		m, ok := o.(store.Object)
 		if !ok || m.GetName()+m.GetGenerateName() == "" {
-			return nil, fmt.Errorf("a %s lacks metadata.name", o.GetObjectKind().GroupVersionKind().Kind)
+			return nil, &InputError{fmt.Errorf("a %s lacks metadata.name", o.GetObjectKind().GroupVersionKind().Kind), o}
 		}
 		key := keyOfManifest(m)
 		if manifests[key] != nil {
-			return nil, fmt.Errorf("%s is there twice; rename or remove one", key)
+			return nil, &InputError{fmt.Errorf("%s is there twice; rename or remove one", key), o}
 		}
 		manifests[key] = m
 		if err := cmp.Or(replace(empty, m), empty.Overload()); err != nil {
-			return nil, fmt.Errorf("%s: %w", key, err)
+			return nil, &InputError{fmt.Errorf("%s: %w", key, err), o}
 		}
 	}
 	return manifests, nil
