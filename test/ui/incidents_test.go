@@ -81,7 +81,9 @@ func TestScreens(t *testing.T) {
 	damagedLedger.Damage = []ledger.Damage{{Object: "capmgr-ledger-day-3"}}
 	damaged.Ledger = func() *ledger.Ledger { return damagedLedger }
 	damaged.Record(incidents.Healthy().Snapshot, incidents.Healthy().Plan)
+	_, sweep := serveCluster(t, incidents.Sweep())
 	pages := map[string]string{
+		"last-month": url + "spending/?period=last-month", "users": sweep + "queues/team-0", "places": sweep + "workloads/",
 		"observer": observed + "spending/", "damaged-ledger": damagedURL,
 		"healthy": small, "overview": url, "queue": url + "queues/llm", "leaf-queue": url + "queues/llm-01",
 		"node": url + "nodes/ip-10-1-0-4", "node-group": url + "node-groups/g5-xlarge-a",
@@ -117,4 +119,50 @@ func TestKeyboard(t *testing.T) {
 	p.await(t, "the update", `!document.getElementById("queues").old`)
 	p.await(t, "the button to keep the focus, and the queues to stay open",
 		`document.activeElement.matches("button.open") && !document.getElementById(document.activeElement.getAttribute("aria-controls")).hidden`)
+}
+
+// Each row of a long list has the same link to its queue.
+func TestFocusStaysInItsRow(t *testing.T) {
+	p := openTab(t)
+	in := incidents.Sweep()
+	s, url := serveCluster(t, in)
+	p.show(t, url+"workloads/?state=waiting", desktop)
+	const focusedRow = `document.activeElement.closest("tr").querySelector("a").innerText`
+	p.execute(t, `[...document.querySelectorAll('#workload-list td a[href*="/queues/"]')].at(-2).focus()`)
+	p.execute(t, `document.getElementById("workload-list").old = true`)
+	want := evaluate[string](t, p, focusedRow)
+	later := *in.Snapshot
+	later.Now = later.Now.Add(5 * time.Minute)
+	s.Record(&later, in.Plan)
+	p.await(t, "the update", `!document.getElementById("workload-list").old`)
+	if got := evaluate[string](t, p, focusedRow); got != want || !evaluate[bool](t, p, `document.activeElement.href.includes("/queues/")`) {
+		t.Errorf("the focus has moved from the queue of %s to the row of %s", want, got)
+	}
+}
+
+func TestKeysStepThroughTheQueueFilter(t *testing.T) {
+	p := openTab(t)
+	_, url := serveCluster(t, incidents.Healthy())
+	p.show(t, url+"workloads/", desktop)
+	p.execute(t, `document.querySelector("select").focus()`)
+	for _, key := range []string{kb.ArrowDown, kb.ArrowDown, kb.ArrowDown} {
+		run(t, p, chromedp.KeyEvent(key))
+	}
+	p.execute(t, `window.isOld = true`)
+	run(t, p, chromedp.KeyEvent(kb.Enter))
+	p.awaitNextPage(t)
+	p.await(t, "the third queue, with the focus", `location.search.includes("queue=vision") && document.activeElement.matches("select")`)
+}
+
+func TestOpenPageSaysThatItsWorkloadIsGone(t *testing.T) {
+	p := openTab(t)
+	in, without := incidents.Named("queue-at-limit"), incidents.Healthy()
+	s, url := serveCluster(t, in)
+	p.show(t, url+"workloads/speech/raycluster/conformer", desktop)
+	s.Record(without.Snapshot, without.Plan)
+	p.await(t, "the note", `(text => text.includes("This workload is gone") && !text.includes("Waiting") && !text.includes("Not live"))
+		(document.body.innerText)`)
+	p.picture(t, "gone", "main")
+	s.Record(in.Snapshot, in.Plan)
+	p.await(t, "the workload to be back", `(text => text.includes("Waiting") && !text.includes("is gone"))(document.body.innerText)`)
 }

@@ -72,7 +72,7 @@ func TestPlaygroundScreens(t *testing.T) {
 		"overview": "", "workloads": "workloads/", "finished": "workloads/?state=finished", "queues": "queues/", "queue": "queues/research",
 		"spending": "spending/", "nodes": "nodes/", "node-group": "node-groups/g5-xlarge", "activity": "activity/",
 		"waiting": "workloads/default/raycluster/tune", "running": "workloads/default/raycluster/train",
-		"period": "spending/?period=7d", "booting": "workloads/default/rayjob/finetune",
+		"period": "spending/?period=30d", "search": "workloads/?q=tr", "booting": "workloads/default/rayjob/finetune",
 	} {
 		p.checkScreens(t, "playground-"+name, url+path)
 	}
@@ -88,13 +88,19 @@ func (p tab) click(t *testing.T, selector string) {
 func (p tab) loadBy(t *testing.T, script string) {
 	t.Helper()
 	p.execute(t, `window.isOld = true; `+script)
+	p.awaitNextPage(t)
+}
+
+// awaitNextPage waits until a page has loaded that is not marked with window.isOld.
+func (p tab) awaitNextPage(t *testing.T) {
+	t.Helper()
 	hasLoaded := func(ctx context.Context) (bool, error) {
 		// The evaluation fails if the old page goes away during it.
 		loaded, err := chromedp.Run(ctx, chromedp.Evaluate[bool](`!window.isOld && document.readyState === "complete"`))
 		return err == nil && loaded, nil
 	}
 	if err := wait.PollUntilContextTimeout(p.ctx, 10*time.Millisecond, timeout, true, hasLoaded); err != nil {
-		t.Fatalf("wait for the page after %s: %v", script, err)
+		t.Fatalf("wait for the next page: %v", err)
 	}
 }
 

@@ -200,12 +200,13 @@ func (v workloadsView) filters() g.Node {
 	keep := func(key string) g.Node { return h.Input(h.Type("hidden"), h.Name(key), h.Value(v.query.Get(key))) }
 	return h.Form(h.Class("filters"), h.Action("/ui/workloads/"), keep("state"), keep("sort"),
 		div("tabs", tab("Current", ""), tab("Waiting", "waiting"), tab("Running", "running"), tab("Ended", "finished")),
-		h.Select(h.Name("queue"), h.Aria("label", "Queue"), h.Option(h.Value(""), g.Text("All queues")),
+		h.Select(h.ID("queue-filter"), h.Name("queue"), h.Aria("label", "Queue"), h.Option(h.Value(""), g.Text("All queues")),
 			g.Map(slices.Sorted(maps.Keys(v.places)), func(name string) g.Node {
 				return h.Option(g.If(name == v.query.Get("queue"), h.Selected()), g.Text(name))
 			})),
 		h.Input(h.Type("search"), h.Name("q"), h.Value(v.query.Get("q")), h.Aria("label", "Filter"),
-			h.Placeholder("Name, user, namespace, kind")))
+			h.Placeholder("Name, user, namespace, kind")),
+		h.Button(h.Class("wide"), g.Text("Apply")))
 }
 
 // sortable is a column by which the list can be sorted. Its order puts the most interesting rows first.

@@ -16,20 +16,31 @@ const busy = part => part.matches(':hover') && Date.now() - aimed < 2000 ||
   part.querySelector('input:focus, select:focus') ||
   !getSelection().isCollapsed && part.contains(getSelection().anchorNode);
 
-// The focused link or button keeps the focus, and unfolded commands stay unfolded.
-const keyOf = element => ['href', 'aria-controls', 'aria-label'].map(name => element.getAttribute(name)) + element.textContent;
+// The focused link or button keeps the focus. Many rows have equal links, such as the one to their queue, so an element is known by
+// its row and by its number among its equals there. If it is gone, the element that has moved into its position gets the focus.
+const focusable = part => all('a, button, summary, .map', part);
+const nameOf = e => e?.getAttribute('href') ?? e?.getAttribute('aria-controls') ?? e?.getAttribute('aria-label') ?? e?.tagName;
+const keyOf = e => `${nameOf(e.closest('tr, li')?.querySelector('a'))} ${nameOf(e)}`;
+const rememberFocus = part => {
+  const old = document.activeElement, position = focusable(part).indexOf(old);
+  if (position < 0) return () => {};
+  const key = keyOf(old), equals = within => focusable(within).filter(e => keyOf(e) === key), number = equals(part).indexOf(old);
+  return next => (equals(next)[number] ?? focusable(next)[position] ?? focusable(next).at(-1))?.focus({preventScroll: true});
+};
+
+// Unfolded commands stay unfolded.
 const replace = ({id, html}) => {
   const part = document.getElementById(id);
   if (!part) return;
   if (busy(part)) return waiting.set(id, {id, html});
   waiting.delete(id);
-  const focused = part.contains(document.activeElement) && keyOf(document.activeElement);
+  const restoreFocus = rememberFocus(part);
   const foldOf = d => d.className || d.textContent; // A fold with a class stays open when its text changes.
   const unfolded = all('details[open]', part).map(foldOf);
   part.outerHTML = html;
   all('details', document.getElementById(id)).forEach(d => { d.open = unfolded.includes(foldOf(d)); });
   opened.forEach(name => { const list = document.getElementById(name); if (list) show(list, true); });
-  if (focused) all('a, button, summary, .map', document.getElementById(id)).find(e => keyOf(e) === focused)?.focus({preventScroll: true});
+  restoreFocus(document.getElementById(id));
 };
 setInterval(() => [...waiting.values()].forEach(replace), 500);
 
@@ -80,7 +91,24 @@ document.addEventListener('click', e => {
   }
 });
 
-document.addEventListener('change', e => e.target.matches('.filters select') && e.target.form.submit());
+// A choice from the open list of a filter applies at once. A key that steps through the closed list does not, because the next page
+// would interrupt the user at the first option. Enter applies that choice, and the fragment gives the filter the focus again.
+let isStepping = false;
+const applyFilter = select => {
+  select.form.action = `${location.pathname}#${select.id}`;
+  select.form.submit();
+};
+document.addEventListener('pointerdown', () => isStepping = false);
+document.addEventListener('change', e => e.target.matches('.filters select') && !isStepping && applyFilter(e.target));
+document.addEventListener('keydown', e => {
+  if (!e.target.matches('.filters select')) return;
+  const chosen = e.target.selectedOptions[0], isApplied = chosen === (e.target.querySelector('[selected]') ?? e.target.options[0]);
+  isStepping = !e.altKey && e.key !== ' ' && e.key !== 'Enter';
+  if (e.key === 'Enter' && !isApplied) {
+    e.preventDefault();
+    applyFilter(e.target);
+  }
+});
 
 // Pointing at a queue highlights its nodes on the map, and pointing at a node shows what it does.
 const light = queue => {
