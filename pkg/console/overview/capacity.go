@@ -256,7 +256,7 @@ func (f *finder) refusedRequest(g *snapshot.NodeGroup, all []waiter) finding {
 
 // fitsNowhere reports a gang whose pods would not fit even on an empty node.
 func (f *finder) fitsNowhere(w waiter) {
-	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+w.status.Message.String(), w, func(all []waiter) finding {
+	f.wait("fit/"+w.Queue+"/"+w.PodSetHash+"/"+string(w.status.Reason), w, func(all []waiter) finding {
 		first := all[0]
 		where := "node"
 		if first.status.Reason == plan.NoMatchingNodeGroup {

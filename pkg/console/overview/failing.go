@@ -14,9 +14,12 @@ import (
 // addVerdict reports a workload that is not fine. The replicas of a Deployment are one problem.
 func (f *finder) addVerdict(w waiter, v health.Verdict) {
 	id := "failing/" + string(w.Workload().GangID())
-	if f.causes[id] != nil {
-		return
+	if f.causes[id] == nil {
+		f.add(id, f.describeVerdict(w, v))
 	}
+}
+
+func (f *finder) describeVerdict(w waiter, v health.Verdict) finding {
 	p := finding{
 		Class:   KeepsWaiting,
 		Since:   v.Since,
@@ -44,7 +47,7 @@ func (f *finder) addVerdict(w waiter, v health.Verdict) {
 	if v.Pod == "" {
 		p.Help, p.Action = statusText(w.status, w.status.Advice), actionOf(w)
 	}
-	f.add(id, p)
+	return p
 }
 
 // predicates complete a sentence that begins with a workload.

@@ -41,7 +41,7 @@ type History struct {
 	// consolidations has the nodes that were emptied to save money and have not been terminated yet.
 	consolidations consolidations
 	buyers         buyers
-	// seen has the time at which each current problem was first seen, by its ID.
+	// seen has the time at which each current problem began, by its ID and its ageKey. It is nil before the first cycle.
 	seen map[string]time.Time
 	// healthySince is zero while a problem needs attention.
 	healthySince time.Time
@@ -107,7 +107,10 @@ func (h *History) observeProblems(in Input) {
 	seen := map[string]time.Time{}
 	healthy := true
 	for _, p := range findProblems(in).sorted() {
-		seen[p.ID] = h.firstSeen(p.ID, in.Snapshot.Now)
+		seen[p.ID] = p.Since
+		if p.ageKey != "" {
+			seen[p.ageKey] = p.Since
+		}
 		healthy = healthy && p.Class == ResolvesItself
 	}
 	h.seen = seen
@@ -120,12 +123,7 @@ func (h *History) observeProblems(in Input) {
 }
 
 // firstSeen returns when a problem was first observed, which is now for a new one.
-func (h *History) firstSeen(id string, now time.Time) time.Time {
-	if at, ok := h.seen[id]; ok {
-		return at
-	}
-	return now
-}
+func (h *History) firstSeen(id string, now time.Time) time.Time { return cmp.Or(h.seen[id], now) }
 
 // latest returns up to n of the most recent records, newest first.
 func (h *History) latest(n int) []record {

@@ -15,7 +15,7 @@ import (
 // This file puts the remedies for limits into words. Package whatif works out which limits have to be raised, and by how much.
 
 // raiseLimits returns the remedy for gangs that a limit or quota of a queue keeps waiting.
-func (f *finder) raiseLimits(advice string, all []waiter) func() (message.Text, suggestion) {
+func (f *finder) raiseLimits(advice string, _ Class, all []waiter) func() (message.Text, suggestion) {
 	return func() (message.Text, suggestion) {
 		first := all[0]
 		if setting := f.fittingRequest(first.Gang); setting != nil && len(all) == 1 {

@@ -258,7 +258,7 @@ func moreText(noun string, needs, resolves, open int) string {
 		texts = append(texts, plan.Count(resolves, noun)+" "+verb(resolves, "is", "are")+" temporary")
 	}
 	if open > 0 {
-		texts = append(texts, plan.Count(open, noun)+" will last until other workloads end")
+		texts = append(texts, plan.Count(open, "wait")+" will last until other workloads end")
 	}
 	return strings.Join(texts, ". ")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/gang"
+	"github.com/capmgr/capmgr/pkg/model/health"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -66,6 +67,10 @@ type finding struct {
 
 	// quotesStatus is true if Cause includes the message of a status.
 	quotesStatus bool
+	// isMistake is true for a mistake in a queue, which may have been made long after its gangs began to wait.
+	isMistake bool
+	// ageKey identifies the problem across changes of its ID. It is empty for a problem with a stable ID.
+	ageKey string
 	// endUnknown is true if the problem will last until other workloads end, and it is not known when that will be.
 	endUnknown bool
 	// remedy computes Help and Command on demand. It is set when computing them in every cycle would take too long.
@@ -136,12 +141,15 @@ type finder struct {
 	expected map[*snapshot.Gang]bool
 	// places has the place of each waiting gang in its queue. It is nil if nobody reads the problems, because it takes long to compute.
 	places map[snapshot.GangID]int
+	// atRisk has the running gangs that are listed among the waiters of a mistake in their queue.
+	atRisk map[*snapshot.Gang]health.Verdict
 	// changing has the workloads whose pods have recently come or gone. It is nil until it is needed.
 	changing map[snapshot.ObjectRef]bool
 }
 
 func findProblems(in Input) *finder {
 	f := &finder{Input: in, tariff: billing.NewTariff(in.Snapshot), causes: map[string]*cause{}, expected: map[*snapshot.Gang]bool{}}
+	f.atRisk = map[*snapshot.Gang]health.Verdict{}
 	f.findWebhookError()
 	f.findDamagedLedger()
 	for k, g := range in.Snapshot.Gangs {
@@ -190,23 +198,43 @@ func (f *finder) sorted() []finding {
 }
 
 // problem describes a cause as it affects the given gangs, which must be in the order that wait describes.
-func (f *finder) problem(id string, waiters []waiter) finding {
-	p := f.causes[id].problem(waiters)
+func (f *finder) problem(id string, affected []waiter) finding {
+	var waiters, running []waiter
+	for _, w := range affected {
+		if f.isAtRisk(w) {
+			running = append(running, w)
+		} else {
+			waiters = append(waiters, w)
+		}
+	}
+	p := f.causes[id].problem(slices.Concat(waiters, running))
 	p.ID, p.Waiting = id, len(waiters)
 	for _, w := range waiters {
 		p.Needs += w.gpus()
 		p.endUnknown = p.endUnknown || w.status.ETA.IsZero() && w.status.Reason != plan.CapacityUnavailable
 	}
-	p.Effect = message.Sentences(f.waitersText(waiters, p.Cause), p.Effect)
+	p.Effect = message.Sentences(f.waitersText(waiters, p.Cause), p.Effect, f.atRiskText(running, p.Cause))
+	if p.quotesStatus && len(waiters) > 0 { // The ID may contain the message, whose numbers change while the gang keeps waiting.
+		oldest := slices.MinFunc(waiters, longestWaitingFirst)
+		p.ageKey = string(oldest.status.Reason) + "/" + string(oldest.ID)
+	}
 	if p.Since.IsZero() {
-		p.Since = f.History.firstSeen(id, f.Snapshot.Now)
-		for _, w := range waiters {
-			if w.WaitingSince().Before(p.Since) {
-				p.Since = w.WaitingSince()
-			}
-		}
+		p.Since = f.beginningOf(&p, waiters)
 	}
 	return p
+}
+
+// beginningOf returns when a problem began for which no object records that time. That is when the history first saw it. If the problem is
+// older than the history, or not a part of it, the best guess is the beginning of the longest wait.
+func (f *finder) beginningOf(p *finding, waiters []waiter) time.Time {
+	if at := cmp.Or(f.History.seen[p.ID], f.History.seen[p.ageKey]); !at.IsZero() {
+		return at
+	}
+	isFirstCycle := f.History.seen == nil
+	if len(waiters) > 0 && (isFirstCycle && !p.isMistake || f.IsPodless(waiters[0].ID)) {
+		return slices.MinFunc(waiters, longestWaitingFirst).WaitingSince()
+	}
+	return f.Snapshot.Now
 }
 
 // expectedOf counts the viewer's gangs that are waiting for an ordinary reason.

@@ -43,6 +43,15 @@ func (f *finder) checkQueueSpec(q *snapshot.Queue) {
 	if parent := f.Snapshot.Queue(q.Parent); q.Invalid == "" || parent != nil && parent != q && parent.Invalid == q.Invalid {
 		return // A mistake that the queue inherits is reported for the ancestor.
 	}
+	isSibling := func(other *snapshot.Queue) bool { return other != q && other.Parent == q.Parent }
+	if q.Parent != "" && f.Snapshot.Queue(q.Parent) == nil && slices.ContainsFunc(f.Snapshot.Queues, isSibling) {
+		f.addQueueMistake(queueMistake+"parent/"+q.Parent, q, plan.Misconfigured, finding{
+			Cause:  message.Format("%s and other queues have a parent that does not exist", message.Queue(q.Name).Capitalized()),
+			Effect: message.Plain("No workload can start in them"),
+			Help:   message.Format("Create the parent, or correct spec.parentQueue of each of them: for %s, %s", message.Queue(q.Name), q.Invalid).Optional(),
+		})
+		return
+	}
 	f.addQueueMistake(queueMistake+"spec/"+q.Name, q, plan.Misconfigured, finding{
 		Cause:  message.Format("%s is invalid", message.Queue(q.Name).Capitalized()),
 		Effect: message.Plain("No workload can start in it"),
@@ -156,11 +165,14 @@ func quotasOf(s *snapshot.Snapshot) lint.Quotas {
 // addQueueMistake adds a problem, and moves to it the gangs in the queue's subtree whose wait the mistake explains. These gangs
 // would otherwise appear under a second problem that suggests the wrong remedy.
 func (f *finder) addQueueMistake(id string, q *snapshot.Queue, reason plan.Reason, p finding) {
-	p.Class, p.Command = KeepsWaiting, editQueue(q.Name)
+	p.Class, p.Command, p.isMistake = KeepsWaiting, editQueue(q.Name), true
 	isAffected := func(w waiter) bool {
-		return w.status.Reason == reason && w.Invalid == "" && slices.Contains(f.Snapshot.Path(w.Queue), q.Name)
+		return f.reasonOf(w) == reason && w.Invalid == "" && slices.Contains(f.Snapshot.Path(w.Queue), q.Name)
 	}
 	var affected []waiter
+	if known := f.causes[id]; known != nil { // Several queues may share a mistake.
+		affected = known.waiters
+	}
 	for otherID, other := range f.causes {
 		if strings.HasPrefix(otherID, queueMistake) || len(other.waiters) == 0 {
 			continue

@@ -1,7 +1,6 @@
 package overview_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -36,8 +35,7 @@ func TestQueueMistakes(t *testing.T) {
 			s := incidents.Named("queue-at-limit").Snapshot
 			s.Queue("speech").Limit.MilliGPU = snapshot.Unlimited
 			c.change(s.Queue("speech"), s.Queue("research"))
-			// The running workloads of an invalid queue are listed separately.
-			problems := slices.DeleteFunc(overview.Of(incidents.Decide(s)).Problems, func(p overview.Problem) bool { return p.Class == overview.AtRisk })
+			problems := overview.Of(incidents.Decide(s)).Problems
 			if len(problems) != 1 {
 				t.Fatalf("got %+v, want one problem", problems)
 			}

@@ -184,9 +184,10 @@ func (v view) nodeGroups(all []NodeGroup) []NodeGroup {
 func (v view) problems(c *cluster) (out []finding) {
 	isClosed := func(o message.Object) bool { return !v.opens(o) }
 	for _, p := range c.problems {
-		own := slices.DeleteFunc(slices.Clone(c.causes[p.ID].waiters), func(w waiter) bool { return !v.sees(w.Gang) })
+		affected := c.causes[p.ID].waiters
+		own := slices.DeleteFunc(slices.Clone(affected), func(w waiter) bool { return !v.sees(w.Gang) })
 		switch {
-		case len(own) > 0 && len(own) < p.Waiting:
+		case len(own) > 0 && len(own) < len(affected):
 			out = append(out, c.problem(p.ID, own))
 		case len(own) > 0:
 			out = append(out, p)

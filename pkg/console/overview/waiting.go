@@ -28,6 +28,8 @@ func (f *finder) checkGang(w waiter) {
 		f.checkUnusedGPUs(w.Gang)
 	}
 	switch {
+	case isShutOut(w, v):
+		f.addShutOut(w, v)
 	case v.Symptom == health.Blocked:
 		f.addBlocked(w)
 	case v.Symptom != health.Fine:
@@ -86,21 +88,23 @@ func waits(s *plan.Status) bool { return s.Pending() && s.Reason != plan.Preempt
 
 // waitForAdvice reports a wait that only a user can end, with the advice from the gang's status.
 func (f *finder) waitForAdvice(w waiter) {
-	f.wait(string(w.status.Reason)+"/"+w.status.Message.String()+w.status.Advice.String(), w, func(all []waiter) finding {
-		first, state := all[0], "cannot start"
-		if first.WasComplete && first.HasRunningPods() {
-			state = "lacks pods"
-		}
-		return finding{
-			Class:        KeepsWaiting,
-			Cause:        quotedStatus(first, state),
-			Effect:       first.LastWarningText(),
-			quotesStatus: true,
-			Help:         statusText(first.status, first.status.Advice),
-			Command:      f.explainCommand(first.Gang),
-			Action:       actionOf(first),
-		}
-	})
+	f.wait(string(w.status.Reason)+"/"+w.status.Message.String()+w.status.Advice.String(), w, f.advised)
+}
+
+func (f *finder) advised(all []waiter) finding {
+	first, state := all[0], "cannot start"
+	if first.WasComplete && first.HasRunningPods() {
+		state = "lacks pods"
+	}
+	return finding{
+		Class:        KeepsWaiting,
+		Cause:        quotedStatus(first, state),
+		Effect:       first.LastWarningText(),
+		quotesStatus: true,
+		Help:         statusText(first.status, first.status.Advice),
+		Command:      f.explainCommand(first.Gang),
+		Action:       actionOf(first),
+	}
 }
 
 func (f *finder) exceedsScalingLimit(all []waiter) finding {
@@ -184,7 +188,7 @@ func (f *finder) exceedsLimit(w waiter) {
 			Class:  KeepsWaiting,
 			Cause:  message.Format("%s the limit of %s", who, message.Queue(limit.Queue)),
 			Effect: message.Plain("The limit is " + snapshot.FormatGPUs(limit.Allowed)),
-			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", all),
+			remedy: f.raiseLimits("Request less, or raise spec.resources.gpu.limit", KeepsWaiting, all),
 		}
 	})
 }
@@ -218,7 +222,7 @@ func (f *finder) waitForLimit(w waiter) {
 		return finding{
 			Class:  class,
 			Cause:  cause,
-			remedy: f.raiseLimits(advice, all),
+			remedy: f.raiseLimits(advice, class, all),
 			Action: actionOf(all[0]),
 		}
 	})
@@ -226,7 +230,11 @@ func (f *finder) waitForLimit(w waiter) {
 
 // waitForMessage reports a wait that needs no action, using the message from the gang's status.
 func (f *finder) waitForMessage(w waiter) {
-	f.wait(string(w.status.Reason)+"/"+w.status.Message.String(), w, func(all []waiter) finding {
+	what := w.status.Message.String()
+	if limit := w.status.Obstacle.ScalingLimit; limit != (plan.ScalingLimit{}) { // The message also has the size of the gang.
+		what = fmt.Sprint(limit)
+	}
+	f.wait(string(w.status.Reason)+"/"+what, w, func(all []waiter) finding {
 		return finding{
 			Class:        ResolvesItself,
 			Cause:        quotedStatus(all[0], "has to wait"),
