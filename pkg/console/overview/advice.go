@@ -15,6 +15,9 @@ import (
 // FullAdvice returns the advice of a status with the parts that are too slow to find in every cycle: the queue that a misspelled
 // name stands for, a finished workload that is in the way, and the values that limits would need.
 func FullAdvice(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message.Text {
+	if isAdviceInsufficient(s, status) {
+		return finishedUserOf(s, status.Obstacle.Limit)
+	}
 	switch status.Reason {
 	case plan.WaitingForQuota, plan.NonPreemptibleOverQuota:
 		return message.Sentences(status.Advice, roomInQueues(s, p, status), finishedUserOf(s, status.Obstacle.Limit))
@@ -25,6 +28,12 @@ func FullAdvice(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) message
 	default:
 		return lint.AdviceAmong(s.QueueNames(), status)
 	}
+}
+
+// isAdviceInsufficient reports whether a status advises a higher limit, although the gang would then only wait for nodes instead.
+func isAdviceInsufficient(s *snapshot.Snapshot, status *plan.Status) bool {
+	g := s.Gang(status.Gang.GangID())
+	return status.Reason == plan.WaitingForQuota && !status.Advice.IsZero() && g != nil && whatif.LacksNodes(s, []*snapshot.Gang{g})
 }
 
 // roomInQueues says how high the limits and quotas would have to be for a gang that waits for the other workloads of its queue. It
@@ -43,6 +52,12 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 	var settings []message.Text
 	var queues []string
 	remedy := whatif.RemedyFor(s, p, gangs...)
+	if remedy.LacksNodes && status.Reason == plan.WaitingForQuota {
+		if p.Places()[g.ID] > 1 { // The gangs ahead of it may take the nodes, so no value is sure to help.
+			return message.Text{}
+		}
+		gangs, remedy = gangs[:1], whatif.RemedyFor(s, p, g)
+	}
 	for _, r := range remedy.Queues {
 		field, value := queueField(r)
 		settings = append(settings, message.Format("spec.resources.%s.%s of %s to %s", r.Resource, field, message.Queue(r.Queue), value))
@@ -57,7 +72,7 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 	}
 	text := forReadersOf(message.Format("To make room for %s, set %s", whom, message.List(settings...)), queues...)
 	purchases := forReadersOf(scalingText("To buy the nodes, also set", remedy), append(queues, ownersOf(remedy.Scaling)...)...)
-	return message.Sentences(text, purchases, lackOfNodes(remedy))
+	return message.Sentences(text, purchases)
 }
 
 // finishedUserOf names a finished workload that uses a part of a GPU limit, and that capmgr may not evict. It is empty if there is none.

@@ -14,26 +14,24 @@ import (
 
 // This file puts the remedies for limits into words. Package whatif works out which limits have to be raised, and by how much.
 
-// raiseLimits returns the remedy for gangs that a limit or quota of a queue keeps waiting.
-func (f *finder) raiseLimits(advice string, _ Class, all []waiter) func() (message.Text, suggestion) {
+// raiseLimits returns the remedy for gangs that a limit or quota of a queue keeps waiting. A wait that cannot end by itself
+// needs the higher limit even if nodes are lacking too.
+func (f *finder) raiseLimits(advice string, class Class, all []waiter) func() (message.Text, suggestion) {
 	return func() (message.Text, suggestion) {
 		first := all[0]
 		if setting := f.fittingRequest(first.Gang); setting != nil && len(all) == 1 {
 			return message.Plain("No node is large enough either, so request what the largest one offers"), setting
 		}
 		r := f.remedyFor(all)
+		if r.LacksNodes && len(all) > 1 && class == ResolvesItself { // There may be enough nodes for the first of them.
+			r = f.remedyFor(all[:1])
+		}
+		if r.LacksNodes && class == ResolvesItself {
+			return message.Plain("A higher limit would not help, because too few suitable nodes are free or can be bought"), nil
+		}
 		settings := message.Private(first.Namespace, scalingText("To buy the nodes, also set", r))
-		return message.Sentences(message.Plain(advice), settings, lackOfNodes(r)), patchQueues(r.Queues)
+		return message.Sentences(message.Plain(advice), settings), patchQueues(r.Queues)
 	}
-}
-
-// lackOfNodes warns that higher limits may not start some gangs. It is empty if there would be nodes for all of them.
-func lackOfNodes(r whatif.Remedy) message.Text {
-	if !r.LacksNodes {
-		return message.Text{}
-	}
-	return message.Plain("Even then, too few suitable nodes are free or can be bought, " +
-		"so a workload may still have to wait or to preempt others")
 }
 
 // allowPurchases returns the remedy for gangs whose queue is not allowed to buy nodes.

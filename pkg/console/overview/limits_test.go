@@ -157,7 +157,7 @@ func TestExplanationHasTheValueOfTheQuota(t *testing.T) {
 	}
 }
 
-func TestSuggestionSaysWhenALimitIsNotTheOnlyObstacle(t *testing.T) {
+func TestHigherLimitIsSuggestedOnlyIfItHelps(t *testing.T) {
 	pin := func(s *snapshot.Snapshot) {
 		template := s.NodeGroups[0].Template
 		template.Class, template.Object = "new", &corev1.Node{}
@@ -189,11 +189,15 @@ func TestSuggestionSaysWhenALimitIsNotTheOnlyObstacle(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := incidents.Named("queue-at-limit").Snapshot
 			c.change(s)
-			help := overview.Of(incidents.Decide(s)).Problems[0].Help.String()
-			for _, text := range []string{help, adviceFor(t, s, everything(), plan.WaitingForQuota)} {
-				if strings.Contains(text, "may still have to wait") != c.isStuck {
+			in := incidents.Decide(s)
+			problem, page := overview.Of(in).Problems[0], overview.WorkloadOf(in, everything(), "speech", "raycluster", "conformer")
+			for _, text := range []string{problem.Help.String(), page.Help.String(), adviceFor(t, s, everything(), plan.WaitingForQuota)} {
+				if strings.Contains(text, "raise") == c.isStuck {
 					t.Errorf("got %q", text)
 				}
+			}
+			if (len(problem.Command) == 0) != c.isStuck {
+				t.Errorf("got the command %q", problem.Command)
 			}
 		})
 	}
@@ -202,14 +206,21 @@ func TestSuggestionSaysWhenALimitIsNotTheOnlyObstacle(t *testing.T) {
 // A value for one workload alone would only start the workloads that are ahead of it.
 func TestExplanationCoversAllWaitingWorkloads(t *testing.T) {
 	s := incidents.Crowded(1, 1, 1, 2)
-	s.NodeGroups, s.Nodes[0].Allocatable = nil, s.Nodes[0].Allocatable.Times(2) // There is room for only one of the two.
 	in := incidents.Decide(s)
-	advice := overview.FullAdvice(s, in.Plan, in.Plan.Statuses[2]).String()
-	if !containsInOrder(advice, []string{"gpu.limit", " to 12", "may still have to wait"}) {
+	if advice := overview.FullAdvice(s, in.Plan, in.Plan.Statuses[2]).String(); !containsInOrder(advice, []string{"gpu.limit", " to 12"}) {
 		t.Errorf("got %q", advice)
 	}
-	if help := overview.Of(in).Problems[0].Help.String(); !strings.Contains(help, "may still have to wait") {
-		t.Errorf("got %q", help)
+
+	s.NodeGroups, s.Nodes[0].Allocatable = nil, s.Nodes[0].Allocatable.Times(2) // There is room for only one of the two.
+	in = incidents.Decide(s)
+	for _, status := range in.Plan.Statuses[1:] {
+		advice, isFirst := overview.FullAdvice(s, in.Plan, status).String(), in.Plan.Places()[status.Gang.GangID()] == 1
+		if strings.Contains(advice, " to 8") != isFirst || strings.Contains(advice, " to 12") {
+			t.Errorf("%s: got %q", status.Gang, advice)
+		}
+	}
+	if command := overview.Of(in).Problems[0].Command.String(); !strings.Contains(command, `"limit":8`) {
+		t.Errorf("got %q", command)
 	}
 }
 

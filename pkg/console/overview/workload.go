@@ -134,7 +134,9 @@ func WorkloadOf(in Input, viewer Viewer, namespace, kind, name string) *Workload
 	status, place := WithPlaces(in.Plan)(in.Plan.Statuses[k]), in.Plan.Places()[g.ID]
 	w := &WorkloadDetails{Workload: workloadOf(in, v, g, status, place), Object: g.Ref(), Groups: groupsOf(g)}
 	w.Why = v.renderPast(statusText(status, status.Message))
-	w.Help = v.renderPast(statusText(status, lint.AdviceAmong(in.Snapshot.QueueNames(), status)))
+	if !isAdviceInsufficient(in.Snapshot, status) {
+		w.Help = v.renderPast(statusText(status, lint.AdviceAmong(in.Snapshot.QueueNames(), status)))
+	}
 	w.When = v.renderPast(in.whenOf(status, w.Workload))
 	w.Background = v.renderPast(statusText(status, status.Background))
 	w.Considered = v.reader.Details(status.Details)
