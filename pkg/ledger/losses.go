@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
@@ -118,6 +119,23 @@ func (a *Accountant) writeOff(p *payer, g *snapshot.Gang, s *snapshot.Snapshot) 
 		longest = max(longest, ran)
 	}
 	return longest
+}
+
+// WorkAtRisk returns how much work a gang would have to repeat if it were stopped now, and what that work has cost. The time of the last
+// checkpoint is not known, so it assumes a whole interval.
+func WorkAtRisk(s *snapshot.Snapshot, g *snapshot.Gang) (longest time.Duration, cost snapshot.Dollars) {
+	tariff := billing.NewTariff(s)
+	for _, p := range g.Members {
+		if p.Node == "" || p.Started.IsZero() || useOf(p, g) == snapshot.NotInUse || savesWork(g, p) {
+			continue
+		}
+		ran := s.Now.Sub(p.Started)
+		if g.CheckpointInterval > 0 {
+			ran = min(ran, g.CheckpointInterval)
+		}
+		longest, cost = max(longest, ran), cost+snapshot.Dollars(float64(tariff.HourlyCharge(p))*ran.Hours())
+	}
+	return longest, cost
 }
 
 // chargeOf returns the zero value if a pod is not charged.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/ledger"
 	"github.com/capmgr/capmgr/pkg/model/billing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -85,10 +86,13 @@ type outcome struct {
 	// losses has the workloads that lose pods to the gang, and launched describes the nodes that are bought for it.
 	losses   []simulate.Loss
 	launched []string
+	// lost is what the workloads that stop have to lose at that time. counted has those that it includes.
+	lost    overview.LostWork
+	counted map[snapshot.GangID]bool
 }
 
 func (o *outcome) change(id snapshot.GangID) overview.Change {
-	c := overview.Change{Start: o.starts[id].At, Hourly: o.hourly, Launched: strings.Join(o.launched, ", ")}
+	c := overview.Change{Start: o.starts[id].At, Hourly: o.hourly, Lost: o.lost, Launched: strings.Join(o.launched, ", ")}
 	for _, l := range o.losses {
 		if c.Evicted = append(c.Evicted, l.Victim); l.Whole {
 			c.Stopped = append(c.Stopped, l.Victim)
@@ -100,10 +104,24 @@ func (o *outcome) change(id snapshot.GangID) overview.Change {
 // observe records the steps of a plan that are taken for a gang.
 func (o *outcome) observe(s *snapshot.Snapshot, p *plan.Plan, id snapshot.GangID) {
 	o.losses = simulate.AddLosses(o.losses, s, p, map[snapshot.GangID]bool{id: true})
+	for _, l := range o.losses {
+		if g := s.Gang(l.Victim.GangID()); l.Whole && g != nil && !o.counted[g.ID] {
+			o.countStop(s, g)
+		}
+	}
 	for _, step := range p.Steps {
 		if step, is := step.(plan.CreateCapacityRequest); is && step.Gang.GangID() == id {
 			o.launched = append(o.launched, step.Nodes())
 		}
+	}
+}
+
+func (o *outcome) countStop(s *snapshot.Snapshot, g *snapshot.Gang) {
+	longest, cost := ledger.WorkAtRisk(s, g)
+	o.counted[g.ID] = true
+	o.lost = overview.LostWork{
+		Longest: max(o.lost.Longest, longest), Cost: o.lost.Cost + cost,
+		StopsService: o.lost.StopsService || g.Serves(), MayNotComeBack: o.lost.MayNotComeBack || !g.ComesBack(),
 	}
 }
 
@@ -117,6 +135,7 @@ func (a *Advisor) simulate(
 	if err != nil {
 		return out, err
 	}
+	out.counted = map[snapshot.GangID]bool{}
 	f := simulate.NewForecast(w)
 	f.OnlyKnownEnds = true
 	f.Applied = func(p *plan.Plan) { out.observe(w.Decided(), p, id) }

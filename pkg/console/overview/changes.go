@@ -33,12 +33,51 @@ type Change struct {
 	// Evicted has the workloads that would lose pods, and Stopped has those of them that could not go on.
 	Evicted []snapshot.ObjectRef `json:"evicted,omitempty"`
 	Stopped []snapshot.ObjectRef `json:"stopped,omitempty"`
+	// Lost is what the workloads in Stopped would lose.
+	Lost LostWork `json:"-"`
 	// Delayed has the workloads that would start later, the longest delay first.
 	Delayed []Delay `json:"delayed,omitempty"`
 
 	// Others describes Launched, Evicted and Delayed in words, and Harm sums them up. ChangesFor sets both.
 	Others message.Spans `json:"-"`
 	Harm   Harm          `json:"-"`
+}
+
+// LostWork is what some workloads lose by a stop.
+type LostWork struct {
+	// Longest is the most time that one of them has to repeat, and Cost is what all of the lost work has cost.
+	Longest time.Duration
+	Cost    snapshot.Dollars
+	// StopsService is true if one of them serves requests, and MayNotComeBack is true if one is not known to start again by itself.
+	StopsService, MayNotComeBack bool
+}
+
+// text says what some workloads lose. The amounts are only for readers who may see all of these workloads.
+func (l LostWork) text(victims []snapshot.ObjectRef) message.Text {
+	if len(victims) == 0 {
+		return message.Text{}
+	}
+	var worth, outage, end message.Text
+	if l.Cost > 0 {
+		worth = message.Plain(", which has cost " + Sum(l.Cost))
+	}
+	if l.StopsService {
+		outage = message.Plain("A service stops answering until it runs again")
+	}
+	if l.MayNotComeBack {
+		end = message.Plain("Somebody may have to submit the stopped work again")
+	}
+	if l.Longest <= 0 {
+		return message.Sentences(message.Plain("No work is lost"), outage, end)
+	}
+	lost := message.Format("That destroys up to %s of work%s", Duration(l.Longest), worth)
+	if len(victims) > 1 && l.Cost > 0 {
+		lost = message.Format("%s in all", lost)
+	}
+	for _, o := range victims {
+		lost = message.Private(o.Namespace, lost)
+	}
+	return message.Sentences(lost.Or(message.Plain("That destroys all work since the last checkpoint")), outage, end)
 }
 
 // Harm is the worst that a change does to other workloads. A higher value is worse.
@@ -88,7 +127,8 @@ func (c *Change) others() message.Text {
 		delayed = message.Format("%s starts %s later", workload(c.Delayed[0].Workload), Duration(c.Delayed[0].By))
 	}
 	shrunk := slices.DeleteFunc(slices.Clone(c.Evicted), func(o snapshot.ObjectRef) bool { return slices.Contains(c.Stopped, o) })
-	return message.Sentences(harmTo("stops", c.Stopped), harmTo("evicts pods of", shrunk), launched, delayed.Capitalized())
+	return message.Sentences(harmTo("stops", c.Stopped), c.Lost.text(c.Stopped), harmTo("evicts pods of", shrunk), launched,
+		delayed.Capitalized())
 }
 
 // harmTo says that a change does something to some workloads. It is empty if there are none.
@@ -124,7 +164,7 @@ func ChangesFor(in Input, viewer Viewer, changes []Change) (out []Change) {
 			c.Setting = ""
 		}
 		c.Others, c.Harm = v.render(c.others()), HarmOf(c)
-		c.Evicted, c.Stopped, c.Delayed = nil, nil, nil
+		c.Evicted, c.Stopped, c.Delayed, c.Lost = nil, nil, nil, LostWork{}
 		out = append(out, c)
 	}
 	return out
