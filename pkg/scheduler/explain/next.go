@@ -209,6 +209,10 @@ func (x *Explainer) addStart(o *facts.Outcome, g *gang.Info, place int, s *plan.
 	protected := o.Result.Protected
 	if protected != nil && !protected.LosesMore && !protected.Until.IsZero() { // The usual advice to add nodes does not apply.
 		s.NextAction, s.Advice = x.afterProtection(o, g)
+		if hasOtherCause(&o.Result) { // The protection is no longer background, because its end is what happens next.
+			addNext(s, x.protectedText(protected))
+			s.Background = x.resultTexts[o].background
+		}
 		return
 	}
 	x.addPlace(o, g, place, s)
@@ -341,7 +345,7 @@ func (x *Explainer) quotaFreedBy(l *queue.Exceeded) *gang.Info {
 func (x *Explainer) addReservation(o *facts.Outcome, s *plan.Status) {
 	r, nodes := o.Reservation, nodesText(o.Reservation.Nodes)
 	if r.Start.IsZero() {
-		addNext(s, message.Format(
+		addTimed(s, message.Format(
 			"It has waited for more than %s, so free capacity on %s is reserved for it until it fits, or until %s",
 			x.Queues.ByName[o.Queue].ReserveAfter, nodes, x.clock(r.Until)))
 		return

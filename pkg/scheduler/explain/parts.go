@@ -22,6 +22,15 @@ func addBackground(s *plan.Status, text message.Text) {
 	}
 }
 
+// addTimed adds a sentence with a time to what happens next. It is background if the status already has a time.
+func addTimed(s *plan.Status, sentence message.Text) {
+	if s.ETA.IsZero() {
+		addNext(s, sentence)
+	} else {
+		addBackground(s, sentence)
+	}
+}
+
 // caution adds a statement that stays in sight, because work may be lost or somebody has to act.
 func caution(s *plan.Status, format string, args ...any) {
 	s.Message = followedBy(s.Message, message.Format(format, args...))

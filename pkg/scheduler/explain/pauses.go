@@ -17,7 +17,8 @@ func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.St
 	now := x.Snapshot.Now
 	retry, ownDelay := g.VictimsEvictedAt.Add(preempt.RetryPause), g.WaitingSince().Add(g.PreemptionDelay)
 	say := addNext
-	if r.Holds { // It starts without preempting anything.
+	hasOtherTime := !s.ETA.IsZero() && !s.ETA.Equal(r.ETA)
+	if r.Holds || hasOtherTime { // It starts without preempting anything, or the forecast allows for the pause.
 		say = addBackground
 	}
 	switch o := x.Outcomes[g]; {
@@ -28,10 +29,10 @@ func (x *Explainer) addPreemptionPause(g *gang.Info, r *facts.Result, s *plan.St
 		say(s, message.Plain("It preempts nothing for an hour after its last attempt, because two attempts have not made room for it"))
 	case now.Before(retry) && r.Holds: // The last attempt has made the room that it was meant to make.
 	case now.Before(retry):
-		if r.Reason == plan.NoNodeFits { // Neither more nodes nor the end of other work may be needed.
+		if r.Reason == plan.NoNodeFits && !hasOtherTime { // Neither more nodes nor the end of other work may be needed.
 			s.NextAction, s.Advice = message.Text{}, message.Text{}
 		}
-		addNext(s, message.Format("It may preempt again at %s, because its last attempt has not made room for it", x.clock(retry)))
+		say(s, message.Format("It may preempt again at %s, because its last attempt has not made room for it", x.clock(retry)))
 	case g.PreemptionDelay > 0 && now.Before(ownDelay):
 		say(s, message.Format("It preempts nothing before %s (kai.scheduler/preemption-delay)", x.clock(ownDelay)))
 	case r.Reason == plan.WaitingForNodes && len(x.Victims.ByGang) > 0:
@@ -60,6 +61,6 @@ func (x *Explainer) endOfQueueDelay(g *gang.Info, r *facts.Result) time.Time {
 func (x *Explainer) addReclaimTimeout(g *gang.Info, p *preempt.Protection, s *plan.Status) {
 	if p != nil && (p.LosesMore || p.TooLarge) && x.Queues.Of(p.Gang.Queue).ReclaimTimeout > 0 {
 		until := preempt.ReclaimsFrom(x.Queues, g, p.Victim, x.Snapshot.Now)
-		s.NextAction = s.NextAction.Then("It tries to preempt on %s at the latest (reclaimTimeout)", date(until))
+		addTimed(s, message.Format("It tries to preempt on %s at the latest (reclaimTimeout)", date(until)))
 	}
 }

@@ -17,8 +17,11 @@ import (
 // This file says why a gang cannot preempt the workloads that are in its way. Package preempt has the rules.
 
 // othersOf names a workload that uses what a gang lacks, and says what protects it. That is a part of the cause if the gang has a
-// right to the capacity, and background if it never had one. It is empty if no protection is known.
+// right to the capacity and no limit is in its way, and background otherwise. It is empty if no protection is known.
 func (x *Explainer) othersOf(r *facts.Result) cause {
+	if r.Protected != nil && hasOtherCause(r) {
+		return cause{background: x.protectedText(r.Protected)}
+	}
 	if r.Protected != nil {
 		return cause{text: x.protectedText(r.Protected)}
 	}
@@ -34,6 +37,9 @@ func (x *Explainer) othersOf(r *facts.Result) cause {
 	}
 	return cause{background: x.noRightText(r, full)}
 }
+
+// hasOtherCause reports whether a limit or a node group is in the way, so that a preemption would only be another way out.
+func hasOtherCause(r *facts.Result) bool { return r.Limit != nil || r.Unavailable != nil }
 
 // noRightText says which quota or priority keeps a gang from preempting the work on full nodes.
 func (x *Explainer) noRightText(r *facts.Result, full *placement.Obstacle) message.Text {

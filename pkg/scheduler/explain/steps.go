@@ -105,6 +105,8 @@ func (x *Explainer) Replicas(o *facts.Outcome, group string, grows bool) message
 		return message.Format("%s: %s", waits.Reason, x.Text(waits))
 	case !grows && slices.Contains(o.Unwanted, group):
 		return message.Plain("no more are wanted")
+	case grows && waits != nil && waits.Holds:
+		return message.Plain("capacity is on its way")
 	}
 	return capacityAvailable
 }

@@ -17,7 +17,7 @@ func TestReasonsOfSteps(t *testing.T) {
 	f.BelowMinimumGrace = time.Minute
 	f.queue.Limit.MilliGPU = 2000
 	f.x.Queues.Charge(f.Info, snapshot.Resources{MilliGPU: 5000})
-	f.Waits = map[string]*facts.Result{"w": &facts.Result{Reason: plan.WaitingForNodes, Purchase: &scaling.Purchase{}}}
+	f.Waits = map[string]*facts.Result{"w": &facts.Result{Reason: plan.WaitingForNodes, Holds: true, Purchase: &scaling.Purchase{}}}
 	_, keptWarm := f.x.Condition(facts.KeptWarm, &scaling.Progress{Requested: 2, Usable: 2}, nil)
 	for _, test := range []struct {
 		got  message.Text
@@ -30,7 +30,8 @@ func TestReasonsOfSteps(t *testing.T) {
 			"for job/vision/serve (queue team-b), because it runs below its minimum, and there is no capacity for the rest",
 		},
 		{BelowMinimum(f.Info), "because it has been below its minimum for 1m and cannot be completed"},
-		{f.x.Replicas(f.Outcome, "w", true), "capacity is available"},
+		{f.x.Replicas(f.Outcome, "other", true), "capacity is available"},
+		{f.x.Replicas(f.Outcome, "w", true), "capacity is on its way"},
 		{f.x.Replicas(f.Outcome, "w", false), "WaitingForNodes: it does not fit the free capacity"},
 		{resizeText(f.Gang, "w", plan.Granted, message.Text{}), "granted by queue team-a"},
 		{keptWarm, "2 of 2 nodes are usable, and kept warm"},
