@@ -1,6 +1,7 @@
 package playground
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -87,20 +88,21 @@ func AddFlag(cmd *cobra.Command) {
 		if err != nil {
 			return err
 		}
+		if cmd.Flag("snapshot") == nil { // A snapshot of a large cluster would take far longer than the command itself.
+			if err := cmp.Or(download(cmd.Context(), rc, filesPath, io.Discard), at.connect(cmd)); err != nil {
+				return err
+			}
+			return run(cmd, args)
+		}
 		file, err := os.CreateTemp("", "capmgr-playground-*.json")
 		if err != nil {
 			return err
 		}
 		defer os.Remove(file.Name())
-		if err := errors.Join(download(cmd.Context(), rc, file), file.Close()); err != nil {
+		if err := errors.Join(download(cmd.Context(), rc, snapshotPath, file), file.Close()); err != nil {
 			return err
 		}
-		if cmd.Flag("snapshot") != nil {
-			err = cmd.Flags().Set("snapshot", file.Name())
-		} else {
-			err = at.connect(cmd)
-		}
-		if err != nil {
+		if err := cmd.Flags().Set("snapshot", file.Name()); err != nil {
 			return err
 		}
 		return run(cmd, args)
@@ -113,14 +115,14 @@ func (at address) connect(cmd *cobra.Command) error {
 	return errors.Join(f.Set("kubeconfig", at.kubeconfig), f.Set("manager-address", at.hostPort))
 }
 
-// download asks the playground to apply its files, and writes the resulting snapshot to out.
-func download(ctx context.Context, rc *rest.Config, out io.Writer) error {
+// download asks the playground to apply its files, and writes its answer to out.
+func download(ctx context.Context, rc *rest.Config, path string, out io.Writer) error {
 	rc.Timeout = downloadTimeout
 	client, err := rest.HTTPClientFor(rc)
 	if err != nil {
 		return err
 	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, rc.Host+"/snapshot", http.NoBody)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, rc.Host+path, http.NoBody)
 	if err != nil {
 		return err
 	}

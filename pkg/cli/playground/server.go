@@ -94,11 +94,22 @@ func (p *Session) Serve(ctx context.Context) (stop func(), _ error) {
 	}, nil
 }
 
+// A request for one of these paths applies the files, because a command has to see those that were saved just before it.
+const (
+	filesPath    = "/files"
+	snapshotPath = "/snapshot"
+)
+
 func (p *Session) handler(token string) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("/", p.Page.Handler())
-	mux.HandleFunc("GET /snapshot", func(w http.ResponseWriter, _ *http.Request) {
-		err := p.Reload() // A command has to see the files that were saved just before it.
+	mux.HandleFunc("GET "+filesPath, func(w http.ResponseWriter, _ *http.Request) {
+		if err := p.Reload(); err != nil {
+			http.Error(w, err.Error(), http.StatusConflict)
+		}
+	})
+	mux.HandleFunc("GET "+snapshotPath, func(w http.ResponseWriter, _ *http.Request) {
+		err := p.Reload()
 		if err == nil {
 			err = snapshotfile.WriteComplete(w, p.State(), manager.Scheme())
 		}
