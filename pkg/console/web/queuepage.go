@@ -1,7 +1,9 @@
 package web
 
 import (
+	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -69,14 +71,20 @@ func (v queueView) parts(f frame) []part {
 		}
 		return e.half()
 	}
+	list := func(id, title, state string, rows []workload, columns ...column[workload]) element {
+		all := moreLink("/ui/workloads/?"+url.Values{"queue": {v.Name}, "state": {state}}.Encode(), "Search them")
+		count := fmt.Sprintf("The first %d of %s", maxListed, overview.Thousands(len(rows)))
+		return halfUnlessUsers(section(id, len(rows) > 0, heading(id, title, g.If(len(rows) > maxListed, span("links", note(count), all))),
+			workloadTable(rows[:min(len(rows), maxListed)], columns...)))
+	}
 	return []part{
 		{"queue-health", v.banner()},
 		{"queue-use", section("h-use", true, heading("h-use", "GPUs"), v.subtree.node())},
-		{"queue-running", halfUnlessUsers(section("h-running", len(running) > 0, heading("h-running", "Running"), workloadTable(running,
-			boundColumn, userColumn, gpusColumn, f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", ""), costColumn)))},
-		{"queue-waiting", halfUnlessUsers(section("h-waiting", len(waiting) > 0, heading("h-waiting", "Waiting"), workloadTable(waiting,
+		{"queue-running", list("h-running", "Running", "running", running,
+			boundColumn, userColumn, gpusColumn, f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", ""), costColumn)},
+		{"queue-waiting", list("h-waiting", "Waiting", "waiting", waiting,
 			nameColumn, userColumn, placeColumn, gpusColumn, f.ageColumn("Waiting for", "wide"), f.expectedColumn("Starts", ""),
-			textColumn("Reason", "wide quiet", func(w workload) string { return string(w.Reason) }))))},
+			textColumn("Reason", "wide quiet", func(w workload) string { return string(w.Reason) }))},
 		{"queue-month", month},
 		{"queue-gpus", v.gpusChart(f, color).half()},
 		{"queue-cost", v.costChart(f, color).half()},
