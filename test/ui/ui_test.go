@@ -29,7 +29,7 @@ func TestManager(t *testing.T) {
 	ctrl.SetLogger(logr.Discard())
 	s := startStack(t)
 	manager, address := startManager(t, s, "first", "")
-	page := servePage(t, s, address)
+	page := servePage(t, s, address, s.Kubeconfig)
 	p.show(t, page, desktop) // which gets the cookie
 	page, _, _ = strings.Cut(page, "?")
 	p.await(t, "the queues", `document.getElementById("queues").innerText.includes("team-b")`)
@@ -147,12 +147,12 @@ func startManager(t *testing.T, s *stack.Stack, name, address string) (*stack.Ma
 	return m, address
 }
 
-// servePage runs `capmgr ui` as administrator, and returns the address that it prints.
-func servePage(t *testing.T, s *stack.Stack, manager string) (page string) {
+// servePage runs `capmgr ui` with a kubeconfig, and returns the address that it prints.
+func servePage(t *testing.T, s *stack.Stack, manager, kubeconfig string) (page string) {
 	t.Helper()
 	p, err := s.StartProcess(t.Context(), localcluster.ProcessSpec{
-		Name: "capmgr-ui", Path: filepath.Join(s.Root, "_output", "bin", "capmgr"),
-		Env:  []string{"KUBECONFIG=" + s.Kubeconfig},
+		Name: "ui-" + filepath.Base(kubeconfig), Path: filepath.Join(s.Root, "_output", "bin", "capmgr"),
+		Env:  []string{"KUBECONFIG=" + kubeconfig},
 		Args: []string{"ui", "--no-browser", "--manager-address=" + manager},
 	})
 	if err != nil {
