@@ -86,7 +86,7 @@ func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	result := ch.takeUnmixed(item, within)
 	if ch.needsQuotaHolds(&result) {
 		ch.Journal.Rollback(checkpoint)
-		ch.addQuotaHolds()
+		ch.addQuotaHolds(item)
 		result = ch.takeUnmixed(item, within)
 	}
 	if result.Holds || ch.Preemption.IsTrial() {

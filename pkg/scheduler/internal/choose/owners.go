@@ -14,10 +14,11 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// A gang within its quota has its turn before the borrowers. That is not enough while protections keep it waiting, because each new
-// borrower would bring a minimum runtime. Borrowers therefore may not start if that would delay such a gang, or have more work stopped for it.
+// A gang within its quota usually has its turn before the borrowers. It may stand behind a larger gang of its queue, however, or have to
+// wait for protections, of which each new borrower would bring another. Borrowers therefore may not start if that would delay such a gang, or
+// have more work stopped for it.
 
-// owner is a waiting gang within its quota that can start when some protections have ended.
+// owner is a waiting gang within its quota that can start in its turn, or when some protections have ended.
 type owner struct {
 	*queue.Item
 	// start is the earliest time at which it can start. The time at which it could have the cheapest victims would move on with each new
@@ -29,7 +30,7 @@ type owner struct {
 
 // HoldQuotas keeps borrowers from harming the owners from now on. Finding the owners takes many searches, so it waits until a borrower has
 // found capacity, which in a full cluster rarely happens.
-func (ch *Chooser) HoldQuotas() { ch.lacksQuotaHolds = ch.Queues.HasMinRuntimes }
+func (ch *Chooser) HoldQuotas() { ch.lacksQuotaHolds = true }
 
 // needsQuotaHolds reports whether a result that has been charged is the first one that may harm an owner.
 func (ch *Chooser) needsQuotaHolds(found *facts.Result) bool {
@@ -40,7 +41,7 @@ func (ch *Chooser) needsQuotaHolds(found *facts.Result) bool {
 }
 
 // addQuotaHolds adds a hold for each owner. The owners are tried one after the other, so that no two of them count on the same GPUs.
-func (ch *Chooser) addQuotaHolds() {
+func (ch *Chooser) addQuotaHolds(borrower *queue.Item) {
 	ch.lacksQuotaHolds = false
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	for _, r := range ch.Plan.Reservations { // A mere reservation does not let a borrower go before an owner.
@@ -50,7 +51,11 @@ func (ch *Chooser) addQuotaHolds() {
 			}
 		}
 	}
-	owners := ch.findOwners(ch.firstWaiting, func(item *queue.Item) bool { return len(ch.Preemption.ProtectionEnds(item.Gang)) > 0 })
+	owners := ch.findOwners(ch.firstWaiting, func(item *queue.Item) bool {
+		// A reservation is meant to go before the turns.
+		isPassed := ch.Outcome(item.Gang).Result.Reason == "" && !borrower.Gang.HasReservation && len(ch.Plan.Reservations) == 0
+		return isPassed || len(ch.Preemption.ProtectionEnds(item.Gang)) > 0
+	})
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
 			return !ch.awaitsProtections(o.Gang) || ch.Preemption.IsTrial() || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
@@ -167,6 +172,7 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Promises.Swap(item)
 	q := ch.Queues.Of(item.Gang.Queue)
+	ch.Queues.Release(item.Gang, q.Finished) // Anybody may have the capacity of finished work.
 	isWithinQuota := item.Request.MilliGPU > 0 && !item.Gang.LacksQuota && ch.Quotas.Guarantees(item, q.Parent)
 	return isWithinQuota && !ch.isServed(item) && ch.Rules.Blocked(item) == nil
 }
