@@ -101,7 +101,7 @@ const harmlessPlaces = `\w+VolumeSource\..* SELinuxOptions\..* NodeSystemInfo\..
 	Gang.PreemptedFor RecentPreemption.Other Refusal.Cause Refusal.PodSetHash RejectionBackoff.RejectedOn RayCronJobSpec.Schedule
 	ScaleStrategy.WorkersToDelete ServicePort.AppProtocol Shape.Accelerator State.Session StorageClass.Provisioner StoredError.Message
 	TokenRequest.Audience TypePrices.NotSoldIn Version.Spec VolumeAttachmentSpec.Attacher VolumeMount.BindMountOptions
-	VolumeMount.SubPathExpr`
+	VolumeMount.SubPathExpr LostPod.GPUModel`
 
 var harmless = regexp.MustCompile(`(` + strings.Join(strings.Fields(harmlessEndings), "|") + `)s?$|^(` +
 	strings.Join(strings.Fields(harmlessPlaces), "|") + `)$`)

@@ -34,7 +34,7 @@ var stricterImports = []struct {
 	{"cmd/capmgr", []string{"pkg/cli", "pkg/cli/admin"}},
 	{"cmd/kubectl-capmgr", []string{"pkg/cli", "pkg/cli/submit"}},
 	// The judge knows only what users see.
-	{"test/judge", []string{"api/...", "pkg/workload/lint", "pkg/workload/ray"}},
+	{"test/judge", []string{"api/...", "pkg/gpu/models", "pkg/workload/lint", "pkg/workload/ray"}},
 	// The reference would repeat the mistakes of any code that it shared with the decision.
 	{"test/reference", []string{
 		"api/...", "pkg/cloud", "pkg/fit", "pkg/model/plan", "pkg/model/snapshot", "pkg/simulate", "pkg/simulate/store",
