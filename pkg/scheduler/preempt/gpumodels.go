@@ -16,8 +16,8 @@ import (
 type modelRights struct {
 	// isOwed is true if the preemptor owns such a model, and the other side borrows it.
 	isOwed bool
-	// wouldBorrow is true if the preemptor is beyond its quota for such a model, and isProtected if the victim is within its own.
-	wouldBorrow, isProtected bool
+	// isProtected is true if the preemptor would borrow such a model, and the victim does not.
+	isProtected bool
 	// teamOwns is true if the victim's own team is within its quota for such a model, whatever its ancestors use.
 	teamOwns bool
 }
@@ -45,7 +45,7 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		team, wouldBorrow := w.Tree.Of(v.Gang.Queue), !w.IsGuaranteed(own.Parent)
 		_, other := queue.Branches(w.Queue, team)
 		r.isOwed = r.isOwed || s.isOwedBy(w, v.Gang.Queue)
-		r.wouldBorrow, r.teamOwns = r.wouldBorrow || wouldBorrow, r.teamOwns || !s.borrowsModel(team)
+		r.teamOwns = r.teamOwns || !s.borrowsModel(team)
 		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsModel(team) || !s.borrowsModel(other) || team.HasInvalidModels()))
 	}
 	return r

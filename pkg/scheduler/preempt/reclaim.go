@@ -46,7 +46,7 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 	if contested.MilliGPU > 0 {
 		models = s.modelRightsOver(v)
 	}
-	if models.isProtected || (!models.isOwed && !s.hasToGiveBack(v.Gang.Queue, contested, !models.wouldBorrow)) {
+	if models.isProtected || (!models.isOwed && !s.hasToGiveBack(v.Gang.Queue, contested)) {
 		return false
 	}
 	switch theirs := s.Queues.ByName[v.Gang.Queue]; {
@@ -61,9 +61,8 @@ func (s *search) isBeyondShare(v *Victim, contested snapshot.Resources) bool {
 }
 
 // hasToGiveBack reports whether another queue uses more than its share of the contested resources, and the preemptor is entitled to them.
-// A GPU quota entitles it to borrowed GPUs, whatever its shares of the other resources are. Unless hasQuota is true, only its fair share
-// counts.
-func (s *search) hasToGiveBack(name string, contested snapshot.Resources, hasQuota bool) bool {
+// A GPU quota entitles it to borrowed GPUs, whatever its shares of the other resources are.
+func (s *search) hasToGiveBack(name string, contested snapshot.Resources) bool {
 	own, other := queue.Branches(s.own, s.Queues.Of(name))
 	if own == nil || s.Gang.LacksQuota {
 		return false
@@ -72,8 +71,6 @@ func (s *search) hasToGiveBack(name string, contested snapshot.Resources, hasQuo
 	switch {
 	case s.Queues.ByName[name] == nil:
 		return fair || s.own.Guarantees(s.Request, own.Parent)
-	case !hasQuota:
-		quota = false
 	case s.exceeds(other, snapshot.GPU.Only(contested), other.Quota) && s.own.Guarantees(s.Request, own.Parent):
 		return true
 	}
@@ -109,7 +106,7 @@ func (s *search) isWithinGPUQuota(ancestor *queue.Queue) bool {
 // mayReclaimAny reports whether it is worth looking at the victims of another queue.
 func (s *search) mayReclaimAny(q *queueVictims) bool {
 	mayBlockGPUs := s.Nodes.GPUsFreeSoon > 0 && q.withoutGPUs > 0
-	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request, true) || s.isOwedAnyModelBy(q.name)
+	return (mayBlockGPUs && s.isWithinGPUQuota(s.own.Parent)) || s.hasToGiveBack(q.name, s.Request) || s.isOwedAnyModelBy(q.name)
 }
 
 // hasNewLimit reports whether a queue has just got a limit below what it uses. Its shares fall with it, but it may be a mistake.

@@ -338,7 +338,7 @@ func (s *search) isDisproportionate() bool {
 			}
 		}
 	}
-	isExempt := !s.moves() && s.own.Guarantees(s.Request, nil) && (largest == nil || !s.modelRightsOver(largest).wouldBorrow)
+	isExempt := !s.moves() && s.own.Guarantees(s.Request, nil)
 	if isExempt || evicted <= MaxDisruption*max(1000, s.Request.MilliGPU) {
 		return false
 	}

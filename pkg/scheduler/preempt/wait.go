@@ -170,7 +170,7 @@ func (s *search) isOwed(v *Victim) bool {
 		q = branch
 	}
 	_, quota := q.Within(s.Request.Dominant().Only(s.Request), q.Parent)
-	return quota && !s.modelRightsOver(v).wouldBorrow
+	return quota
 }
 
 // hasTimedOut reports whether the preemptor has waited for so long that not even the size of a victim protects it.
