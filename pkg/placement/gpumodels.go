@@ -73,10 +73,32 @@ func (m *Model) ModelsFor(g *snapshot.Gang, p *snapshot.Pod) []string {
 	return accepted
 }
 
+// ArePeers reports whether the GPU pods of a new gang have several roles that do the same work, such as the master and the workers of a
+// PyTorchJob. The worker groups of Ray exist to be different.
+func (m *Model) ArePeers(g *snapshot.Gang, pods []*snapshot.Pod) bool {
+	if len(g.Groups) < 2 || slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool { return grp.Workers != nil }) || g.HasRunningPods() {
+		return false
+	}
+	var first *snapshot.Pod
+	hasRoles := false
+	for run := range RunsOf(pods) {
+		if p := run[0]; p.Request.MilliGPU > 0 {
+			if first = cmp.Or(first, p); !slices.Equal(m.ModelsFor(g, first), m.ModelsFor(g, p)) {
+				return false
+			}
+			hasRoles = hasRoles || slices.ContainsFunc(run, func(p *snapshot.Pod) bool { return p.Group != first.Group })
+		}
+	}
+	return hasRoles
+}
+
 // modelConstraints returns a constraint for each subgroup among some pods that has to be on one model.
 func (m *Model) modelConstraints(g *snapshot.Gang, pods []*snapshot.Pod) (constraints []*snapshot.TopologyConstraint) {
 	if g == nil || len(m.GPUModels) < 2 {
 		return nil
+	}
+	if m.Unmixed == g && m.ArePeers(g, pods) {
+		return append(constraints, snapshot.OneModelFor(""))
 	}
 	for k := range g.Groups {
 		grp := &g.Groups[k]

@@ -35,7 +35,7 @@ func (c *TopologyConstraint) Root() *TopologyConstraint {
 // Covers reports whether the constraint applies to a pod of its gang.
 func (c *TopologyConstraint) Covers(p *Pod) bool {
 	if c.OnlyGPUPods {
-		return p.Request.MilliGPU > 0 && (!c.IsOneModel || p.Group == c.Subgroup)
+		return p.Request.MilliGPU > 0 && (!c.IsOneModel || c.Subgroup == "" || p.Group == c.Subgroup)
 	}
 	for o := p.Topology; o != nil; o = o.Parent {
 		if o.Subgroup == c.Subgroup {
@@ -69,7 +69,7 @@ var (
 	OneInstanceType   = &TopologyConstraint{Levels: []string{corev1.LabelInstanceTypeStable}, Required: 1, OnlyGPUPods: true}
 )
 
-// OneModelFor returns the constraint that keeps the pods of a subgroup on one GPU model.
+// OneModelFor returns the constraint that keeps the pods of a subgroup on one GPU model. An empty name stands for the whole gang.
 func OneModelFor(subgroup string) *TopologyConstraint {
 	return &TopologyConstraint{Subgroup: subgroup, Levels: []string{"GPU model"}, Required: 1, OnlyGPUPods: true, IsOneModel: true}
 }

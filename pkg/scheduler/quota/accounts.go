@@ -21,13 +21,15 @@ type Accounts struct {
 	nodes   *placement.Model
 	gangs   map[snapshot.GangID]*gang.Info
 	losses  map[string]snapshot.Loss
+
+	restraint Restraint
 }
 
 // New returns the accounts for a decision, and lets them follow its placements and evictions.
 func New(
 	j *journal.Journal, queues *queue.Tree, nodes *placement.Model, gangs map[snapshot.GangID]*gang.Info, losses map[string]snapshot.Loss,
 ) *Accounts {
-	a := &Accounts{j, queues, nodes, gangs, losses}
+	a := &Accounts{journal: j, queues: queues, nodes: nodes, gangs: gangs, losses: losses}
 	nodes.ModelQuotas, queues.OwnsModel = nil, nil
 	if a.HasModels() {
 		nodes.ModelQuotas, queues.OwnsModel = a, a.ownsModel
@@ -87,6 +89,10 @@ type demand struct {
 	milliGPU int64
 	// isPlaced is true if the pods have nodes of the only model, for which they count already.
 	isPlaced bool
+}
+
+func (d demand) accepts(named string) bool {
+	return slices.ContainsFunc(d.models, func(model string) bool { return snapshot.IsModel(model, named) })
 }
 
 // demandsOf groups the GPUs of some pods by the models that they have or accept.

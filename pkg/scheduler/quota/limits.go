@@ -84,7 +84,7 @@ func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage 
 
 func (a *Accounts) exceededIn(t *queue.Tree, g *gang.Info, milliGPU int64, usage queue.Usage) *queue.Exceeded {
 	limit := t.ExceededAfterUpgrade(g, gpus(milliGPU), gpus(a.inheritedBy(g, t.Model)), usage)
-	if limit != nil {
+	if limit = cmp.Or(limit, a.restrained(t, g, milliGPU)); limit != nil {
 		limit.Queue, limit.Model = a.queues.ByName[limit.Queue.Name], t.Model
 	}
 	return limit

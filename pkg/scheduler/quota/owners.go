@@ -26,10 +26,13 @@ func (a *Accounts) WishesOf(g *gang.Info, pods []*snapshot.Pod) (wishes []Wish) 
 	for _, t := range a.queues.Models {
 		wish, isWanted := Wish{Tree: t, Queue: t.Of(g.Queue)}, false
 		for _, d := range demands {
-			accepts := slices.ContainsFunc(d.models, func(model string) bool { return snapshot.IsModel(model, t.Model) })
+			accepts := d.accepts(t.Model)
 			if isWanted = isWanted || accepts; accepts && !d.isPlaced {
 				wish.unplaced += d.milliGPU
 			}
+		}
+		if a.borrowsNoModel(g) { // The rest goes elsewhere once the quota is used up.
+			wish.unplaced = min(wish.unplaced, max(1, wish.Queue.Quota.Of(snapshot.GPU)-wish.Queue.Allocated().MilliGPU))
 		}
 		if isWanted && t.IsDivided {
 			wishes = append(wishes, wish)

@@ -83,11 +83,11 @@ func (ch *Chooser) Schedule(item *queue.Item) facts.Result {
 // way, it changes nothing and returns the reason.
 func (ch *Chooser) Take(item *queue.Item, within rules.Scope) facts.Result {
 	checkpoint := ch.Journal.Checkpoint()
-	result := ch.takeUnmixed(item, within)
+	result := ch.takeAnyModel(item, within)
 	if ch.needsQuotaHolds(&result) {
 		ch.Journal.Rollback(checkpoint)
 		ch.addQuotaHolds(item)
-		result = ch.takeUnmixed(item, within)
+		result = ch.takeAnyModel(item, within)
 	}
 	if result.Holds || ch.Preemption.IsTrial() {
 		return result

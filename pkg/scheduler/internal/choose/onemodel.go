@@ -8,10 +8,50 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
 	"github.com/capmgr/capmgr/pkg/scheduler/internal/rules"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
+	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
+// takeAnyModel is like take. If the models that the search prefers get the item nothing, it tries again with fewer.
+func (ch *Chooser) takeAnyModel(item *queue.Item, within rules.Scope) facts.Result {
+	// A purchase frees a gang from holds, but that must not let it change to a model whose limit is held for another gang.
+	if r, helps := ch.Quotas.OffLimitedModels(item.Gang, ch.boughtModels(item)); helps {
+		return ch.takeRestrained(item, within, r)
+	}
+	result := ch.takeUnmixed(item, within)
+	if result.Holds || result.Err != nil {
+		return result
+	}
+	for _, r := range ch.Quotas.RestraintsFor(item, result.Cause.IsHold()) {
+		if found := ch.takeRestrained(item, within, r); found.Holds {
+			return found
+		}
+	}
+	return result
+}
+
+func (ch *Chooser) takeRestrained(item *queue.Item, within rules.Scope, r quota.Restraint) facts.Result {
+	defer clear(ch.Finder.unschedulable) // Equal pods may fit without the restraint.
+	defer ch.Quotas.Restrain(r)()
+	return ch.takeUnmixed(item, within)
+}
+
+// boughtModels returns the models of the nodes that are promised to a minimum with a purchase, or nil if any of its pods has none.
+func (ch *Chooser) boughtModels(item *queue.Item) (models []string) {
+	if !ch.Quotas.HasModels() || item.Unit != nil || !ch.Buyers[item.Gang.ID] {
+		return nil
+	}
+	for _, p := range item.Pods {
+		n := ch.Promises.promisedTo(p)
+		if n == nil {
+			return nil
+		}
+		models = append(models, n.GPUModel)
+	}
+	return models
+}
+
 // The workers of a training all wait for the slowest GPU. A minimum therefore mixes models only if no single one can be had. That is a
-// reason to buy nodes beside free ones, but not to stop work. Most items either find no capacity or get one model anyway, so the
+// reason to buy nodes beside free ones, but only an owner of a model stops work for it. Most items either find no capacity or get one model anyway, so the
 // constraint is added only to those that need it.
 
 // takeUnmixed is like take, but gives each subgroup of a minimum one GPU model if it can.
@@ -23,6 +63,9 @@ func (ch *Chooser) takeUnmixed(item *queue.Item, within rules.Scope) facts.Resul
 	}
 	stopsWork, takesQuota := stoppedGPUs(mixed) > 0, ch.Preemption.TakesQuota(item.Gang, mixed.AllVictims())
 	ch.Journal.Rollback(checkpoint)
+	if ch.Queues.OwnsModel != nil && ch.Queues.OwnsModel(item) && ch.Quotas.Guarantees(item, nil) {
+		stopsWork, takesQuota = true, true
+	}
 	isSuitable := func(w rules.Way) bool { return !w.Partial && (stopsWork || !w.StopsWork()) }
 	found := ch.takeOneModel(item, func(w rules.Way) bool { return within(w) && isSuitable(w) })
 	if found.Holds && (takesQuota || found.Relocated || !ch.Preemption.TakesQuota(item.Gang, found.AllVictims())) {
@@ -52,15 +95,19 @@ func (ch *Chooser) mixes(item *queue.Item, nodeOf func(*snapshot.Pod) *placement
 	if len(ch.Nodes.GPUModels) < 2 || len(item.Pods) < 2 || item.IsElastic() {
 		return false
 	}
-	models := map[string]string{}
+	models, arePeers := map[string]string{}, ch.Nodes.ArePeers(item.Gang.Gang, item.Pods)
 	return slices.ContainsFunc(item.Pods, func(p *snapshot.Pod) bool {
 		n := nodeOf(p)
 		if n == nil || n.GPUModel == "" || p.Request.MilliGPU == 0 {
 			return false
 		}
-		before := models[p.Group]
-		models[p.Group] = n.GPUModel
-		return before != "" && before != n.GPUModel && item.Gang.WantsOneModel(item.Gang.Group(p.Group))
+		group := p.Group
+		if arePeers {
+			group = ""
+		}
+		before := models[group]
+		models[group] = n.GPUModel
+		return before != "" && before != n.GPUModel && (arePeers || item.Gang.WantsOneModel(item.Gang.Group(group)))
 	})
 }
 
