@@ -62,7 +62,7 @@ func NewUsageCommand() *cobra.Command {
 	cmd.Flags().StringVar(&request.Since, "since", "30d", "first day: a duration before now such as 7d, or a date such as 2026-11-01")
 	cmd.Flags().StringVar(&request.Until, "until", "", "end of the period, written like --since; a date is not included (default: now)")
 	cmd.Flags().Var(NewChoice(&by, string(ledger.ByQueue), string(ledger.ByNamespace), string(ledger.ByWorkload), string(usage.ByDepartment),
-		string(usage.ByUser)), "by", "what the rows are; a department is a top-level queue with its descendants")
+		string(usage.ByUser), string(ledger.ByModel)), "by", "what the rows are; a department is a top-level queue with its descendants")
 	cmd.Flags().StringVar(&month, "month", "", "report a calendar month, such as 2026-10")
 	cmd.MarkFlagsMutuallyExclusive("month", "since")
 	cmd.MarkFlagsMutuallyExclusive("month", "until")

@@ -78,6 +78,8 @@ func nameCells(by ledger.Grouping, row *usage.Row) table.Row {
 		return table.Row{cell(row.Queue)}
 	case usage.ByUser:
 		return table.Row{cell(row.User)}
+	case ledger.ByModel:
+		return table.Row{cell(row.GPUModel)}
 	case ledger.ByNamespace:
 		return table.Row{cell(row.Namespace)}
 	}

@@ -34,24 +34,47 @@ type payer struct {
 	// runningSince is the earliest start of the pods that were added since the last booking. It may be before the ledger saw them.
 	runningSince time.Time
 
-	charges, runningPods int
-	// flow is the sum of the charges. Flows are large and most of them are equal, so they are interned.
+	runningPods int
+	// flows has the sum of the charges for each GPU model. It is empty if there are no charges.
+	flows []sumOfCharges
+}
+
+type sumOfCharges struct {
+	charges int
+	// Flows are large and most of them are equal, so they are interned.
 	flow unique.Handle[flow]
 }
 
-func newPayer(a Account, r *record) *payer {
-	return &payer{account: a, record: r, flow: unique.Make(flow{})}
-}
+func newPayer(a Account, r *record) *payer { return &payer{account: a, record: r} }
 
 // add adds a flow to the payer, or subtracts it if the sign is -1.
 func (p *payer) add(sign int64, f flow) {
-	sum := p.flow.Value()
+	k := slices.IndexFunc(p.flows, func(s sumOfCharges) bool { return s.flow.Value().gpuModel == f.gpuModel })
+	if k < 0 {
+		p.flows = append(p.flows, sumOfCharges{1, unique.Make(f)})
+		return
+	}
+	if p.flows[k].charges += int(sign); p.flows[k].charges == 0 {
+		p.flows = slices.Delete(p.flows, k, k+1)
+		return
+	}
+	sum := p.flows[k].flow.Value()
 	for c := range sum.rates {
 		sum.rates[c] = sum.rates[c].add(f.rates[c].times(sign))
 	}
 	sum.reclaimable, sum.marks = sum.reclaimable.add(f.reclaimable.times(sign)), sum.marks.plus(sign, f.marks)
 	sum.allocated, sum.capacity = sum.allocated.Add(f.allocated.Times(sign)), sum.capacity.Add(f.capacity.Times(sign))
-	p.charges, p.flow = p.charges+int(sign), unique.Make(sum)
+	p.flows[k].flow = unique.Make(sum)
+}
+
+// rates returns the sum of the charges for all GPU models.
+func (p *payer) rates() (rates [NumCategories]rate) {
+	for _, sum := range p.flows {
+		for c, r := range sum.flow.Value().rates {
+			rates[c] = rates[c].add(r)
+		}
+	}
+	return rates
 }
 
 // charge is a share that is being paid for.
@@ -65,7 +88,7 @@ type charge struct {
 
 func (c charge) flow() flow {
 	t := c.terms.Value()
-	f := flow{marks: t.marks}
+	f := flow{gpuModel: t.gpuModel, marks: t.marks}
 	f.rates[Spare] = t.free
 	f.rates[t.category] = f.rates[t.category].add(t.rate)
 	if t.isReclaimable {
@@ -161,17 +184,19 @@ func (b *books) book(p *payer, until time.Time) {
 		return
 	}
 	p.bookedUntil = until
-	if p.charges == 0 {
+	if len(p.flows) == 0 {
 		return
 	}
-	f := p.flow.Value()
-	b.post(p, f, s)
+	for _, sum := range p.flows {
+		b.post(p, sum.flow.Value(), s)
+	}
 	if r := p.record; r != nil {
-		r.MilliGPUs = max(r.MilliGPUs, f.rates[Used].add(f.rates[Idle]).add(f.rates[Lost]).MilliGPU)
+		rates := p.rates()
+		r.MilliGPUs = max(r.MilliGPUs, rates[Used].add(rates[Idle]).add(rates[Lost]).MilliGPU)
 		if p.runningPods > 0 {
 			r.run(span{cmp.Or(p.runningSince, s.from), s.to})
 		}
-		if f.rates[Idle].MilliGPU > 0 {
+		if rates[Idle].MilliGPU > 0 {
 			r.WorkingSince = until
 		}
 	}
@@ -180,6 +205,7 @@ func (b *books) book(p *payer, until time.Time) {
 
 // flow is what accrues in each second of a span.
 type flow struct {
+	gpuModel            string
 	rates               [NumCategories]rate
 	reclaimable         rate
 	allocated, capacity snapshot.Resources
@@ -190,7 +216,7 @@ type flow struct {
 // post adds a flow to the ledger and to the counts.
 func (b *books) post(p *payer, f flow, s span) {
 	for hour := range s.hours() {
-		e, counts := entry{Allocated: resourceTime(f.allocated, hour), Capacity: resourceTime(f.capacity, hour)}, b.countsOf(p)
+		e, counts := entry{GPUModel: f.gpuModel, Allocated: resourceTime(f.allocated, hour), Capacity: resourceTime(f.capacity, hour)}, b.countsOf(p)
 		for c, r := range f.rates {
 			e.Usage.Parts[c] = r.over(hour)
 			counts.Parts[c] = counts.Parts[c].Add(e.Usage.Parts[c])
@@ -204,10 +230,10 @@ func (b *books) post(p *payer, f flow, s span) {
 	}
 }
 
-// writeOff moves a rate from Used to Lost for a span of the past, and adds some marks to that span.
-func (b *books) writeOff(p *payer, r rate, marks Marks, s span) {
+// writeOff moves the rate of a charge from Used to Lost for a span of the past, and adds some marks to that span.
+func (b *books) writeOff(p *payer, t terms, marks Marks, s span) {
 	for hour := range s.hours() {
-		e, counts, lost := entry{}, b.countsOf(p), r.over(hour)
+		e, counts, lost := entry{GPUModel: t.gpuModel}, b.countsOf(p), t.rate.over(hour)
 		e.Usage.Parts[Used], e.Usage.Parts[Lost], e.Usage.Marks = Amount{}.Sub(lost), lost, marks.over(hour)
 		counts.Destroyed = counts.Destroyed.Add(lost)
 		b.enter(p, hour, e)
@@ -239,7 +265,7 @@ func (b *books) bookAll(until time.Time, s *snapshot.Snapshot) {
 	for o, p := range b.payers {
 		b.book(p, until)
 		switch {
-		case p.charges > 0:
+		case len(p.flows) > 0:
 		case p.record == nil:
 			delete(b.payers, o)
 		case until.Sub(p.record.Ended) >= finishAfter:
@@ -287,7 +313,7 @@ func (b *books) records() []*record {
 func (b *books) rates() (total rate, byQueue map[string]snapshot.Dollars) {
 	byQueue = map[string]snapshot.Dollars{}
 	for _, p := range b.payers {
-		for _, r := range p.flow.Value().rates {
+		for _, r := range p.rates() {
 			if total = total.add(r); r.Hourly > 0 {
 				byQueue[p.account.Queue] += r.Hourly
 			}

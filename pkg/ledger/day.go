@@ -23,6 +23,8 @@ type entry struct {
 	Account
 	// Ancestors are those that the queue had when it was charged.
 	Ancestors Ancestors `json:"ancestors,omitempty"`
+	// GPUModel is the model of the machines. Earlier releases record none, and add up the entries that differ only in it.
+	GPUModel string `json:"gpuModel,omitempty"`
 
 	Usage     Usage        `json:"usage,omitzero"`
 	Allocated ResourceTime `json:"allocated,omitzero"`
@@ -33,14 +35,15 @@ type entry struct {
 type entryKey struct {
 	start     int64
 	ancestors Ancestors
+	gpuModel  string
 	Account
 }
 
-// journal adds up entries that have the same time, account and ancestors.
+// journal adds up entries that have the same time, account, ancestors and GPU model.
 type journal map[entryKey]*entry
 
 func (j journal) add(e entry) {
-	key := entryKey{e.Start.Unix(), e.Ancestors, e.Account}
+	key := entryKey{e.Start.Unix(), e.Ancestors, e.GPUModel, e.Account}
 	sum := j[key]
 	if sum == nil {
 		j[key] = new(e)
@@ -57,7 +60,9 @@ func (j journal) entries() []entry {
 	}
 	entries := make([]entry, 0, len(j))
 	for _, account := range slices.SortedFunc(maps.Keys(byAccount), Account.compare) { // Names are slow to compare, so each is sorted once.
-		slices.SortFunc(byAccount[account], func(a, b *entry) int { return cmp.Or(a.Start.Compare(b.Start), cmp.Compare(a.Ancestors, b.Ancestors)) })
+		slices.SortFunc(byAccount[account], func(a, b *entry) int {
+			return cmp.Or(cmp.Compare(a.GPUModel, b.GPUModel), a.Start.Compare(b.Start), cmp.Compare(a.Ancestors, b.Ancestors))
+		})
 		for _, e := range byAccount[account] {
 			entries = append(entries, *e)
 		}
@@ -70,7 +75,7 @@ func (d *day) summary() *day {
 	j := journal{}
 	for _, e := range d.Entries {
 		if e.Usage != (Usage{}) {
-			j.add(entry{Start: e.Start.Truncate(Day), Account: e.Account, Ancestors: e.Ancestors, Usage: e.Usage})
+			j.add(entry{Start: e.Start.Truncate(Day), Account: e.Account, Ancestors: e.Ancestors, GPUModel: e.GPUModel, Usage: e.Usage})
 		}
 	}
 	return &day{Start: d.Start, Entries: j.entries()}
@@ -93,7 +98,7 @@ func (d *day) reduced(workloads, accounts, queues int) *day {
 		case hourly[queueOf(e.Account)]:
 			e.Namespace = Other
 		case daily[queueOf(e.Account)]:
-			date := entryKey{e.Start.Truncate(Day).Unix(), e.Ancestors, queueOf(e.Account)}
+			date := entryKey{e.Start.Truncate(Day).Unix(), e.Ancestors, "", queueOf(e.Account)}
 			hourOfDate[date] = cmp.Or(hourOfDate[date], e.Start)
 			e.Start, e.Namespace = hourOfDate[date], Other
 		default:

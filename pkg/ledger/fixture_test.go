@@ -178,7 +178,7 @@ func expect(t *testing.T, l *Ledger, want map[string]hours) {
 	if len(rows) != len(want) {
 		t.Errorf("got the rows %v, want %v", rows, want)
 	}
-	for _, by := range []Grouping{ByQueue, ByNamespace} {
+	for _, by := range []Grouping{ByQueue, ByNamespace, ByModel} {
 		if got := sum(l.Rows(Query{}, by)); got != sum(rows) {
 			t.Errorf("the total by %s is %v, and by workload %v", by, got, sum(rows))
 		}

@@ -39,8 +39,9 @@ type fleet struct {
 type machine struct {
 	name string
 	// node is nil for an instance without a node.
-	node  *snapshot.Node
-	price price
+	node     *snapshot.Node
+	price    price
+	gpuModel string
 	// mayGo is true if the machine is charged to those who keep it running.
 	mayGo   bool
 	charges []charge

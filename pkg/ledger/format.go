@@ -82,11 +82,11 @@ type document struct {
 	Users map[string][]user `json:"users,omitempty"`
 }
 
-// encode returns the stored form of a document. It gives up details until the result fits: first workloads, then also the
-// users of nodes and accounts, and queues last.
+// encode returns the stored form of a document. It gives up details until the result fits: first workloads, then GPU models,
+// then also the users of nodes and accounts, and queues last.
 func (doc document) encode(compression int) []byte {
 	const roundsWithAllAccounts, roundsWithAllQueues = 3, 13
-	days := doc.Days
+	days := slices.Clone(doc.Days)
 	doc.Version, doc.Days = formatVersion, make([]*day, len(days))
 	for round := 0; ; round++ {
 		accounts, queues := maxAccounts>>max(0, round-roundsWithAllAccounts), MaxQueues>>max(0, round-roundsWithAllQueues)
@@ -99,8 +99,11 @@ func (doc document) encode(compression int) []byte {
 		if queues == 0 {
 			doc.TreeAtUpgrade = nil
 		}
-		for k, d := range days {
-			doc.Days[k] = d.reduced(maxWorkloads>>round, accounts, queues)
+		for k := range days {
+			if round == roundsWithAllAccounts {
+				days[k] = days[k].withoutModels()
+			}
+			doc.Days[k] = days[k].reduced(maxWorkloads>>round, accounts, queues)
 		}
 		if data := doc.compressed(compression); data != nil && len(data) <= maxObjectBytes {
 			return data

@@ -32,7 +32,7 @@ func (a *Accountant) fill(gap span) {
 			a.estimate(m, span{later(today.from, created[name]), today.to}, created[name].After(gap.from))
 		}
 		if gone != (rate{}) {
-			b.post(b.payerOf(owner{}, a.now), estimateOf(ScaleDown, gone, price{}), span{today.from, earlier(today.to, middle)})
+			b.post(b.payerOf(owner{}, a.now), estimateOf(ScaleDown, gone, &machine{}), span{today.from, earlier(today.to, middle)})
 		}
 		if end.After(gap.to) {
 			return
@@ -51,7 +51,7 @@ func (a *Accountant) estimate(m *machine, s span, isNew bool) {
 	for _, c := range m.charges {
 		t := c.terms.Value()
 		paid := t.rate.add(t.free)
-		f, started := estimateOf(t.category, t.rate, m.price), s.from
+		f, started := estimateOf(t.category, t.rate, m), s.from
 		f.rates[Spare], f.marks = f.rates[Spare].add(t.free), m.price.marks(paid)
 		if c.pod != nil {
 			f.marks[Unmeasured] = f.rates[Used].MilliGPU
@@ -59,15 +59,15 @@ func (a *Accountant) estimate(m *machine, s span, isNew bool) {
 		}
 		b.post(c.payer, f, span{started, s.to})
 		if isNew {
-			b.post(c.payer, estimateOf(Booting, paid, m.price), span{s.from, started})
+			b.post(c.payer, estimateOf(Booting, paid, m), span{s.from, started})
 		} else {
-			b.post(nobody, estimateOf(Spare, paid, m.price), span{s.from, started})
+			b.post(nobody, estimateOf(Spare, paid, m), span{s.from, started})
 		}
 	}
 }
 
-func estimateOf(c Category, r rate, p price) flow {
-	f := flow{isEstimate: true, marks: p.marks(r)}
+func estimateOf(c Category, r rate, m *machine) flow {
+	f := flow{gpuModel: m.gpuModel, isEstimate: true, marks: m.price.marks(r)}
 	f.rates[c] = r
 	return f
 }
@@ -128,7 +128,7 @@ func (a *Accountant) bookLateLaunches() {
 		if g.HidesInstances {
 			return
 		}
-		var f flow
+		f := flow{gpuModel: a.fleet.modelOf(g, nil)}
 		f.rates[Booting] = a.fleet.rateOfGroup(g)
 		f.marks = a.fleet.groupPrices[g.Name].marks(f.rates[Booting])
 		a.books.post(a.books.payerOf(a.fleet.notes[machineName(i)].buyer, a.now), f, span{wholeSecond(i.Launched), a.now})

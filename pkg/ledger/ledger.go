@@ -80,6 +80,8 @@ const (
 	ByQueue     Grouping = "queue"
 	ByNamespace Grouping = "namespace"
 	ByWorkload  Grouping = "workload"
+	// ByModel has a row for each account and GPU model.
+	ByModel Grouping = "model"
 )
 
 // Row is one row of a report. It has only the names that its grouping asks for, and the row without any name has the
@@ -95,7 +97,9 @@ type Row struct {
 	Date      time.Time
 	Ancestors Ancestors
 	User      string
-	Usage     Usage
+	// GPUModel is set only with ByModel. It is empty if the model is unknown, and may be NoGPUs.
+	GPUModel string
+	Usage    Usage
 }
 
 // Rows returns the usage during the whole days that a query touches, the costliest row first. All groupings have the same total.
@@ -108,6 +112,9 @@ func (l *Ledger) Rows(q Query, by Grouping) []Row {
 		for _, e := range d.Entries {
 			if l.selects(q, e.Start, e.Account, e.Ancestors) {
 				key := l.keyOf(q, by.of(e.Account), e.Start, e.Ancestors)
+				if by == ByModel {
+					key.gpuModel = e.GPUModel
+				}
 				sums[key] = sums[key].Add(e.Usage)
 			}
 		}
@@ -118,12 +125,12 @@ func (l *Ledger) Rows(q Query, by Grouping) []Row {
 	var rows []Row
 	for key, u := range sums {
 		if u != (Usage{}) {
-			rows = append(rows, Row{key.Account, key.workload, key.date, key.ancestors, key.user, u.settled()})
+			rows = append(rows, Row{key.Account, key.workload, key.date, key.ancestors, key.user, key.gpuModel, u.settled()})
 		}
 	}
 	slices.SortFunc(rows, func(a, b Row) int {
 		return cmp.Or(b.Usage.Total().Compare(a.Usage.Total()), a.compare(b.Account), compareRefs(a.Workload, b.Workload),
-			a.Date.Compare(b.Date), cmp.Compare(a.Ancestors, b.Ancestors), cmp.Compare(a.User, b.User))
+			a.Date.Compare(b.Date), cmp.Compare(a.Ancestors, b.Ancestors), cmp.Compare(a.User, b.User), cmp.Compare(a.GPUModel, b.GPUModel))
 	})
 	return rows
 }
@@ -134,6 +141,7 @@ type rowKey struct {
 	date      time.Time
 	ancestors Ancestors
 	user      string
+	gpuModel  string
 }
 
 func (l *Ledger) keyOf(q Query, a Account, at time.Time, stored Ancestors) rowKey {

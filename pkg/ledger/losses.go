@@ -115,7 +115,7 @@ func (a *Accountant) writeOff(p *payer, g *snapshot.Gang, s *snapshot.Snapshot) 
 		if lostSpotNode {
 			marks[SpotLoss] = int64(t.rate.Hourly+t.free.Hourly) + t.marks[SpotDiscount]
 		}
-		a.books.writeOff(p, t.rate, marks, span{a.now.Add(-ran), a.now})
+		a.books.writeOff(p, t, marks, span{a.now.Add(-ran), a.now})
 		longest = max(longest, ran)
 	}
 	return longest

@@ -38,6 +38,7 @@ type share struct {
 // terms has the amounts of a share.
 type terms struct {
 	category Category
+	gpuModel string
 	rate     rate
 	// free is what a pod pays in addition for GPUs that no pod holds. Its category is Spare.
 	free rate
@@ -51,7 +52,7 @@ type terms struct {
 // shares divides a machine.
 func (f *fleet) shares(m *machine) (shares []share) {
 	bill, note, pods := f.billOf(m), f.notes[m.name], billing.PayingPods(m.node)
-	m.price, m.mayGo = f.priceOf(m), bill.PodsPayAll
+	m.price, m.gpuModel, m.mayGo = f.priceOf(m), f.modelOf(f.groupOf(m), m.node), bill.PodsPayAll
 	if note.isAwaited && note.buyer != (owner{}) { // The free part is kept for the buyer, who therefore pays for it.
 		bill.PodsPayAll = false
 	}
@@ -60,7 +61,7 @@ func (f *fleet) shares(m *machine) (shares []share) {
 		s := f.shareOf(p)
 		s.rate, s.free, s.use = rate(parts[k].Held), rate(parts[k].Free), parts[k].Use
 		paid := s.rate.add(s.free)
-		s.marks = m.price.marks(paid)
+		s.marks, s.gpuModel = m.price.marks(paid), m.gpuModel
 		f.markUse(m, &s)
 		if paid == (rate{}) {
 			s.owner.workload = snapshot.ObjectRef{} // Workloads that cost nothing need no record.
@@ -73,7 +74,7 @@ func (f *fleet) shares(m *machine) (shares []share) {
 		return shares
 	}
 	for _, s := range f.unheldShares(m, rest) {
-		s.marks = m.price.marks(s.rate)
+		s.marks, s.gpuModel = m.price.marks(s.rate), m.gpuModel
 		shares = append(shares, s)
 	}
 	return shares

@@ -34,9 +34,12 @@ func (r *Report) csvLines() [][]string {
 			return csvTime(to)
 		}},
 	}
-	if r.By == ByUser {
+	switch {
+	case r.By == ByUser:
 		columns = append(columns, csvColumn{"user", func(row *Row) string { return csvText(row.User) }})
-	} else if r.By != ledger.ByNamespace {
+	case r.By == ledger.ByModel:
+		columns = append(columns, csvColumn{"gpu_model", func(row *Row) string { return csvText(row.GPUModel) }})
+	case r.By != ledger.ByNamespace:
 		columns = append(columns, csvColumn{"queue", func(row *Row) string { return csvText(row.Queue) }})
 	}
 	if r.By == ledger.ByNamespace || r.By == ledger.ByWorkload {

@@ -39,7 +39,7 @@ type Caveats struct {
 	WorkloadsExpiredBefore time.Time `json:"workloadsExpiredBefore,omitzero"`
 }
 
-// Row is the usage of a queue, a namespace, a user or a workload. An empty name means that the cost has no such owner.
+// Row is the usage of a queue, a namespace, a user, a GPU model or a workload. An empty name means that the cost has no such owner.
 // A department is a queue.
 type Row struct {
 	Queue     string `json:"queue,omitempty"`
@@ -52,7 +52,12 @@ type Row struct {
 	Runs []Run `json:"runs,omitempty"`
 	// Date is the start of the day in a daily report.
 	Date time.Time `json:"date,omitzero"`
+	// GPUModel is set only in a report by model. It is a name such as "H100", UnknownModel or ledger.NoGPUs.
+	GPUModel string `json:"gpuModel,omitempty"`
 }
+
+// UnknownModel stands for the GPUs of nodes that do not say which model they have, and for all that earlier releases have recorded.
+const UnknownModel = "(unknown)"
 
 // Run is the history of a workload, including the time outside of the period of the report.
 type Run struct {
@@ -99,7 +104,11 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 			runs[key] = append(runs[key], runOf(w))
 		}
 	}
-	rows := s.group(l.Rows(q, ledger.ByWorkload), request.By)
+	detail := ledger.ByWorkload
+	if request.By == ledger.ByModel {
+		detail = ledger.ByModel
+	}
+	rows := s.group(l.Rows(q, detail), request.By)
 	if request.SortBy == SortByWasted {
 		slices.SortStableFunc(rows, mostWastedFirst)
 	}
@@ -118,7 +127,7 @@ func (r *Reporter) Report(l *ledger.Ledger, in overview.Input, v overview.Viewer
 func rowOf(r ledger.Row) Row {
 	return Row{
 		Queue: r.Queue, Namespace: r.Namespace, User: r.User, Kind: r.Workload.Kind, Name: r.Workload.Name,
-		Amounts: AmountsOf(r.Usage), Date: r.Date,
+		Amounts: AmountsOf(r.Usage), Date: r.Date, GPUModel: r.GPUModel,
 	}
 }
 

@@ -277,3 +277,26 @@ func TestReportByUser(t *testing.T) {
 		}
 	}
 }
+
+func TestReportByModel(t *testing.T) {
+	l, in := sharedCluster(true)
+	for want, viewer := range map[string]overview.Viewer{
+		"(unknown) 1920": overview.Administrator(),
+		"(unknown) 600":  {Namespaces: only("blue")},
+	} {
+		report, err := new(Reporter).Report(l, in, viewer, Request{Since: "30d", By: ledger.ByModel})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var rows []string
+		for _, row := range report.Rows {
+			rows = append(rows, fmt.Sprintf("%s %d", row.GPUModel+row.Queue+row.Namespace+row.Name, row.Cost/dollar))
+		}
+		if got := strings.Join(rows, ", "); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+		if lines := report.csvLines(); lines[0][2] != "gpu_model" || lines[1][2] != UnknownModel {
+			t.Errorf("got the CSV %q", lines)
+		}
+	}
+}

@@ -72,8 +72,8 @@ func RequestOf(u *url.URL) Request {
 
 // query returns the whole days that the request touches.
 func (r Request) query(now time.Time) (q ledger.Query, err error) {
-	if !slices.Contains([]ledger.Grouping{ledger.ByQueue, ledger.ByNamespace, ledger.ByWorkload, ByDepartment, ByUser}, r.By) {
-		return q, errors.New("--by must be queue, namespace, workload, department or user")
+	if !slices.Contains([]ledger.Grouping{ledger.ByQueue, ledger.ByNamespace, ledger.ByWorkload, ByDepartment, ByUser, ledger.ByModel}, r.By) {
+		return q, errors.New("--by must be queue, namespace, workload, department, user or model")
 	}
 	if r.SortBy != "" && r.SortBy != SortByCost && r.SortBy != SortByWasted {
 		return q, errors.New("--sort-by must be cost or wasted")

@@ -68,6 +68,7 @@ type rowKey struct {
 	date      time.Time
 	ancestors ledger.Ancestors
 	user      string
+	gpuModel  string
 }
 
 // byPlace is like ledger.ByQueue, but has a row for each place that a queue has had in the tree.
@@ -92,11 +93,11 @@ func (s scope) userOf(r ledger.Row) string {
 	return r.User
 }
 
-// group adds up the rows by workload that the viewer may see. Rows whose names are hidden merge, so that not even their number
+// group adds up the rows by workload or by model that the viewer may see. Rows whose names are hidden merge, so that not even their number
 // shows. The costliest row is first.
-func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger.Row) {
+func (s scope) group(detailed []ledger.Row, by ledger.Grouping) (rows []ledger.Row) {
 	index := map[rowKey]int{}
-	for _, r := range byWorkload {
+	for _, r := range detailed {
 		if !s.includes(r.Account) {
 			continue
 		}
@@ -106,6 +107,8 @@ func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger
 			key.Account = ledger.Account{Queue: s.departmentOf(r)}
 		case by == ByUser:
 			key.Account, key.user = ledger.Account{}, s.userOf(r)
+		case by == ledger.ByModel:
+			key.Account, key.gpuModel = ledger.Account{}, cmp.Or(r.GPUModel, UnknownModel)
 		case by == byPlace:
 			key.Namespace, key.ancestors = "", r.Ancestors
 		case by == ledger.ByQueue:
@@ -117,7 +120,7 @@ func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger
 		}
 		k, found := index[key]
 		if !found {
-			row := ledger.Row{Account: key.Account, Workload: key.workload, Date: key.date, Ancestors: key.ancestors, User: key.user}
+			row := ledger.Row{Account: key.Account, Workload: key.workload, Date: key.date, Ancestors: key.ancestors, User: key.user, GPUModel: key.gpuModel}
 			k, rows = len(rows), append(rows, row)
 			index[key] = k
 		}
@@ -125,7 +128,7 @@ func (s scope) group(byWorkload []ledger.Row, by ledger.Grouping) (rows []ledger
 	}
 	slices.SortStableFunc(rows, func(a, b ledger.Row) int {
 		return cmp.Or(b.Usage.Total().Compare(a.Usage.Total()), cmp.Compare(a.Queue, b.Queue), cmp.Compare(a.Namespace, b.Namespace),
-			cmp.Compare(a.User, b.User))
+			cmp.Compare(a.User, b.User), cmp.Compare(a.GPUModel, b.GPUModel))
 	})
 	return rows
 }
