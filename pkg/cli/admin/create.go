@@ -23,6 +23,8 @@ import (
 	"github.com/capmgr/capmgr/pkg/cli/doctor"
 	"github.com/capmgr/capmgr/pkg/cli/logging"
 	"github.com/capmgr/capmgr/pkg/cloud/karpenter"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
@@ -37,6 +39,7 @@ type queueOptions struct {
 	hourlyCost, monthlyCost *v1alpha1.Dollars
 	users, priorityClasses  []string
 	namespaces              []string
+	gpuModels               []snapshot.ModelQuota
 }
 
 func newCreateCommand() *cobra.Command {
@@ -65,6 +68,7 @@ If one of these objects exists or is refused, none of them is created. You get a
 queue is too low to guarantee the quota, or if the queue has a budget but the configuration lets capmgr buy no nodes for
 it. With --dry-run=client, the configuration is checked only if you pass --config.`,
 		Example: `  capmgr create queue nlp --gpus 8 --max-hourly-cost 20 --namespaces nlp
+  capmgr create queue research --gpus 24 --gpu-models '{H100: {quota: 8, limit: 16}}'
   capmgr create queue nlp --gpus 8 --gpu-limit 16 --dry-run=client -o yaml >nlp.yaml`,
 		Args: cobra.ExactArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -114,6 +118,7 @@ it. With --dry-run=client, the configuration is checked only if you pass --confi
 	f := cmd.Flags()
 	f.Int32Var(&o.gpus, "gpus", 0, "quota: the number of GPUs that are guaranteed to the queue")
 	f.Int32Var(&o.limit, "gpu-limit", 0, "the most GPUs that the queue may use, or -1 for no limit (default: --gpus)")
+	f.Func("gpu-models", "`quotas` and limits for GPU models, such as '{H100: {quota: 8, limit: 16}}'", setGPUModels(&o.gpuModels))
 	f.Func("max-hourly-cost", "`dollars` per hour up to which the queue may start work on the nodes of node groups", setDollars(&o.hourlyCost))
 	f.Func("max-monthly-cost", "`dollars` that the queue may spend in a calendar month", setDollars(&o.monthlyCost))
 	f.StringSliceVar(&o.namespaces, "namespaces", nil, "the only namespaces that may use the queue, which becomes their default queue")
@@ -137,6 +142,21 @@ func setDollars(amount **v1alpha1.Dollars) func(string) error {
 	}
 }
 
+// setGPUModels is the parser of the flag with the annotation for GPU models.
+func setGPUModels(quotas *[]snapshot.ModelQuota) func(string) error {
+	return func(text string) (err error) {
+		if *quotas != nil {
+			return errors.New("name all models in one flag")
+		}
+		*quotas, err = models.ParseQuotas(text)
+		return err
+	}
+}
+
+func hasLimitBelowQuota(m snapshot.ModelQuota) bool {
+	return m.Quota != nil && m.Limit != snapshot.Unlimited && m.Limit < *m.Quota
+}
+
 func (o queueOptions) validate() error {
 	switch { // The name must fit into the value of a label.
 	case len(validation.IsDNS1123Subdomain(o.name)) > 0 || len(o.name) > validation.LabelValueMaxLength:
@@ -147,6 +167,10 @@ func (o queueOptions) validate() error {
 		return fmt.Errorf("--gpus must be 0 or more; got %d", o.gpus)
 	case o.limit < o.gpus && o.limit != queuev2.Unlimited:
 		return fmt.Errorf("--gpu-limit must be at least --gpus, or -1 for no limit; got %d", o.limit)
+	case slices.ContainsFunc(o.gpuModels, func(m snapshot.ModelQuota) bool { return m.Quota != nil && *m.Quota > 1000*int64(o.gpus) }):
+		return fmt.Errorf("--gpu-models: the quota for a model must be at most --gpus, which counts all models and is %d", o.gpus)
+	case slices.ContainsFunc(o.gpuModels, hasLimitBelowQuota):
+		return errors.New("--gpu-models: the limit for a model must be at least its quota")
 	case slices.ContainsFunc(o.users, func(name string) bool { return strings.TrimSpace(name) == "" }):
 		return errors.New("--users has an empty name")
 	case o.namespaces != nil && len(o.namespaces) == 0,
@@ -163,6 +187,9 @@ func (o queueOptions) validate() error {
 func (o queueOptions) queue() *queuev2.Queue {
 	q := cli.NewQueue(o.name, float64(o.gpus), float64(o.limit))
 	q.Spec.ParentQueue = o.parent
+	if len(o.gpuModels) > 0 {
+		metav1.SetMetaDataAnnotation(&q.ObjectMeta, v1alpha1.GPUModelsAnnotation, models.FormatQuotas(o.gpuModels))
+	}
 	if o.hourlyCost != nil {
 		metav1.SetMetaDataAnnotation(&q.ObjectMeta, v1alpha1.ScalingAnnotation, fmt.Sprintf("{maxHourlyCost: %s}", o.hourlyCost))
 	}

@@ -84,3 +84,23 @@ func TestExplainQueueNamesALimitOfZero(t *testing.T) {
 	prints(t, "explain --playground queue/serving",
 		"No nodes are bought for it: maxGPUs in the annotation capmgr.io/scaling of queue serving is 0")
 }
+
+func TestCreateQueueWithGPUModels(t *testing.T) {
+	for value, want := range map[string]string{
+		"{h100: {quota: 8, limit: 16}, T4: {limit: 0.5}}": "capmgr.io/gpu-models: '{H100: {quota: 8, limit: 16}, T4: {limit: 0.5}}'",
+		"{H10: {quota: 8}}":            "did you mean H100?",
+		"H100=8":                       "{H100: {quota: 8, limit: 16}}",
+		"{H100: {quota: 9}}":           "must be at most --gpus",
+		"{H100: {quota: 8, limit: 4}}": "must be at least its quota",
+	} {
+		out, root := &strings.Builder{}, NewCommand()
+		root.SetArgs([]string{"create", "queue", "nlp", "--dry-run=client", "--gpus=8", "--gpu-models", value})
+		root.SetOut(out)
+		if err := root.ExecuteContext(t.Context()); err != nil {
+			out.WriteString(err.Error())
+		}
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("%s: got %s, want %q", value, out, want)
+		}
+	}
+}

@@ -48,6 +48,26 @@ func ParseQuotas(text string) (quotas []snapshot.ModelQuota, err error) {
 	return quotas, err
 }
 
+// FormatQuotas is the inverse of ParseQuotas.
+func FormatQuotas(quotas []snapshot.ModelQuota) string {
+	var entries []string
+	for _, q := range quotas {
+		var fields []string
+		switch {
+		case q.Quota == nil:
+		case *q.Quota == snapshot.Unlimited:
+			fields = append(fields, "quota: -1")
+		default:
+			fields = append(fields, "quota: "+snapshot.FormatMilli(*q.Quota))
+		}
+		if q.Limit != snapshot.Unlimited {
+			fields = append(fields, "limit: "+snapshot.FormatMilli(q.Limit))
+		}
+		entries = append(entries, q.Model+": {"+strings.Join(fields, ", ")+"}")
+	}
+	return "{" + strings.Join(entries, ", ") + "}"
+}
+
 func thousandths(gpus float64) int64 {
 	if gpus < 0 {
 		return snapshot.Unlimited
