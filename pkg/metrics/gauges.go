@@ -31,6 +31,9 @@ var (
 	queueGPUs = prometheus.NewDesc("capmgr_queue_gpus",
 		"GPUs of a queue and its descendants by kind: allocated, requested (allocated and pending) or fair_share.",
 		[]string{"queue", "kind"}, nil)
+	queueModelGPUs = prometheus.NewDesc("capmgr_queue_model_gpus",
+		"GPUs of a queue and its descendants for each model that any queue names, by kind: allocated, quota or limit. "+
+			"An unlimited amount is missing.", []string{"queue", "model", "kind"}, nil)
 	monthlyBudget = prometheus.NewDesc("capmgr_monthly_budget_dollars",
 		"Monthly budget of a queue by kind: allowed, spent or forecast. The queue is empty for the budget of the cluster.",
 		[]string{"queue", "kind"}, nil)
@@ -60,7 +63,8 @@ type cycle struct {
 func (*cycleGauges) Describe(descs chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{
 		lastCycleTimestamp, pendingGangs, pendingGPUs, unmanagedPods,
-		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, monthlyBudget, nodes, nodesCost, outage, spareCost, boundGangs, failingWorkload,
+		unmanagedGPUs, unusedGPUs, unhealthyGPUs, queueGPUs, queueModelGPUs, monthlyBudget,
+		nodes, nodesCost, outage, spareCost, boundGangs, failingWorkload,
 	} {
 		descs <- d
 	}
@@ -180,6 +184,18 @@ func queueGauges(queues []plan.QueueStatus) (gauges []prometheus.Metric) {
 			gauge(queueGPUs, float64(q.Requested.MilliGPU)/1000, q.Name, "requested"),
 			gauge(queueGPUs, float64(q.FairShare.MilliGPU)/1000, q.Name, "fair_share"))
 		gauges = append(gauges, budgetGauges(q.Name, q.Budget)...)
+		for _, m := range q.GPUModels {
+			gauges = append(gauges, modelGauges(q.Name, m)...)
+		}
+	}
+	return gauges
+}
+
+func modelGauges(queue string, m plan.ModelStatus) (gauges []prometheus.Metric) {
+	for kind, milliGPU := range map[string]int64{"allocated": m.Allocated, "quota": m.Quota, "limit": m.Limit} {
+		if milliGPU != snapshot.Unlimited {
+			gauges = append(gauges, gauge(queueModelGPUs, float64(milliGPU)/1000, queue, m.Model, kind))
+		}
 	}
 	return gauges
 }

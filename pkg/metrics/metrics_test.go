@@ -189,7 +189,7 @@ func TestCounters(t *testing.T) {
 func TestNames(t *testing.T) {
 	s, p := exampleCycle()
 	s.Gangs[0].GangHealth = failing
-	p.Budget = &plan.BudgetStatus{}
+	p.Budget, p.Queues[0].GPUModels = &plan.BudgetStatus{}, []plan.ModelStatus{{Model: "H100"}}
 	RecordCycle(s, p, 0, 0, nil)
 	RecordLaunches([]v1alpha1.NodeStatus{{NodeGroup: "g5"}})
 	RecordScheduledGang("team", time.Minute)
