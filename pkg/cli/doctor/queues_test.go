@@ -16,6 +16,7 @@ func TestMistakesInQueues(t *testing.T) {
 	}{
 		{"metadata: {annotations: {capmgr.io/scaling: '{maxHourlyCosts: 10}'}}", "did you mean maxHourlyCost?", Error},
 		{"metadata: {annotations: {capmgr.io/max-monthly-cost: $100}}", "dollar sign", Error},
+		{"metadata: {annotations: {capmgr.io/gpu-models: '{H10: {quota: 8}}'}}", "did you mean H100?", Error},
 		{"metadata: {annotations: {capmgr.io/scalling: '{maxGPUs: 1}'}}", "did you mean capmgr.io/scaling?", Warning},
 		{`metadata: {annotations: {capmgr.io/paused: "up\e\ngrade"}}`, `it is paused, so it starts no new work: "up grade"`, Info},
 		{`spec: {parentQueue: "a\nb"}`, `its parent "a\nb" does not exist`, Error},

@@ -8,12 +8,16 @@ import (
 	"math"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/configured"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
@@ -31,8 +35,9 @@ func (d *Doctor) checkTeams(ctx context.Context) ([]Finding, error) {
 	queues := lint.ByName(list)
 	s := d.limitsOf(queues)
 	open, err := d.openQueues(ctx, s)
-	return slices.Concat(d.unaffordableQuotas(ctx, s), d.quotasBeyondCluster(ctx, s), contestedNamespaces(queues), open,
-		d.unscheduledNamespaces(queues), d.missingNamespaces(ctx), d.workloadsAtRisk(ctx)), err
+	withoutModel, modelErr := d.queuesWithoutModel(ctx, s)
+	return slices.Concat(d.unaffordableQuotas(ctx, s), d.quotasBeyondCluster(ctx, s), withoutModel, contestedNamespaces(queues), open,
+		d.unscheduledNamespaces(queues), d.missingNamespaces(ctx), d.workloadsAtRisk(ctx)), cmp.Or(err, modelErr)
 }
 
 // limitsOf returns a snapshot that has only the GPU quotas and the scaling limits.
@@ -41,8 +46,9 @@ func (d *Doctor) limitsOf(queues map[string]*queuev2.Queue) *snapshot.Snapshot {
 	configured.AddLimits(s, d.Config)
 	for _, name := range slices.Sorted(maps.Keys(queues)) {
 		q := queues[name]
+		gpuModels, _ := models.ParseQuotas(q.Annotations[v1alpha1.GPUModelsAnnotation]) // MistakesInQueues reports the error.
 		s.Queues = append(s.Queues, &snapshot.Queue{
-			Name: name, Parent: q.Spec.ParentQueue, Namespaces: lint.AllowedNamespaces(q),
+			Name: name, Parent: q.Spec.ParentQueue, Namespaces: lint.AllowedNamespaces(q), GPUModels: gpuModels,
 			Scaling: configured.AnnotatedLimits(q.Annotations, d.Config),
 			Quota:   snapshot.ResourceLimit{MilliGPU: int64(1000 * ptr.Deref(q.Spec.Resources, queuev2.QueueResources{}).GPU.Quota)},
 		})
@@ -85,6 +91,7 @@ func hasChildren(s *snapshot.Snapshot, q *snapshot.Queue) bool {
 type nodeKind struct {
 	group       string
 	gpus, price int64
+	model       string
 }
 
 // gpuNodeKinds returns the node groups with GPUs, starting with the cheapest GPUs.
@@ -101,7 +108,8 @@ func (d *Doctor) nodeKindsOf(observed []observedGroup) (kinds []nodeKind) {
 		}
 		listed, _ := catalog.Lookup(cmp.Or(seen.InstanceType, g.InstanceType))
 		price := cmp.Or(seen.PricePerHour, listed.PricePerHour) * *d.Config.Pricing.DiscountFactor
-		kind := nodeKind{g.Name, cmp.Or(seen.Template.GPUs, listed.GPUs), int64(math.Round(price * 1e6))}
+		kind := nodeKind{g.Name, cmp.Or(seen.Template.GPUs, listed.GPUs), int64(math.Round(price * 1e6)), ""}
+		kind.model = models.OfNode(labels.Merge(g.Labels, labels.Set{corev1.LabelInstanceTypeStable: listed.Name}))
 		if g.Capacity != nil {
 			kind.gpus = g.Capacity.GPUs
 		}
