@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/cloud"
 	"github.com/capmgr/capmgr/pkg/cloud/catalog"
 	"github.com/capmgr/capmgr/pkg/state"
 )
@@ -39,6 +40,9 @@ func GroupsOf(config *v1alpha1.Config, cluster *ClusterSnapshot, types map[strin
 			if err := g.setInstanceType(cmp.Or(types[c.Name], instanceTypeIn(c.Name), instanceTypeIn(described.CloudName))); err != nil {
 				return nil, err
 			}
+		}
+		if g.CapacityType == cloud.Reserved { // Only the cloud knows the reservation, so the group's maximum stands for its size.
+			g.Reservations = []cloud.Reservation{{ID: "cr-" + c.Name, Zone: g.Zone, Available: g.Max}}
 		}
 		groups[c.Name] = g
 	}

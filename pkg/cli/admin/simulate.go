@@ -128,7 +128,7 @@ func (o simulateOptions) run(ctx context.Context, out io.Writer) error {
 		return err
 	}
 	warnAboutQueues(o.warnings, r.Queues)
-	for _, warning := range r.QueueWarnings() {
+	for _, warning := range append(r.QueueWarnings(), r.ModelWarnings()...) {
 		fmt.Fprintf(o.warnings, "Warning: trace %s: %s\n", o.trace, warning)
 	}
 	started := time.Now()

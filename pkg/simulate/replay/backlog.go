@@ -72,7 +72,7 @@ func (b *backlog) take(wanted func(lineKey) int) (jobs []*run) {
 }
 
 func (r *Replay) lineOf(j Job) lineKey {
-	return lineKey{j.Queue, j.GPUs, podKind{j.podSize(), r.Spot.capacityTypeOf(j)}}
+	return lineKey{j.Queue, j.GPUs, podKind{j.podSize(), r.Spot.capacityTypeOf(j), j.GPUModel}}
 }
 
 // turnOf follows capmgr's order within a queue.
@@ -141,7 +141,7 @@ func (r *capmgrRun) blockedJobs() map[lineKey]int {
 }
 
 func (b *baseline) kindOf(j Job) podKind {
-	return podKind{j.podSize(), b.Baselines.Spot.capacityTypeOf(j)}
+	return podKind{j.podSize(), b.Baselines.Spot.capacityTypeOf(j), j.GPUModel}
 }
 
 func (b *baseline) submit(job *run) {

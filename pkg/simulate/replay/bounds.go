@@ -34,17 +34,19 @@ func (r *Replay) gpuHours() (hours float64) {
 func (r *Replay) LowerBound() float64 { return r.gpuHours() * r.GPUPrice() }
 
 // Surcharge returns how much the jobs would cost above the lower bound even without any waste, because the cheapest node group
-// has too few nodes or its nodes are too small. It assumes that no job waits. inTrace covers the time until the last
+// has too few nodes, or nodes that are too small or of another model. It assumes that no job waits. inTrace covers the time until the last
 // submission, and total covers the whole run.
 func (r *Replay) Surcharge() (inTrace, total float64) {
 	type change struct {
-		at         time.Duration
-		size, pods int
+		at   time.Duration
+		kind podKind
+		pods int
 	}
 	var changes []change
 	var traceEnd, last time.Duration
 	for _, j := range r.Jobs {
-		changes = append(changes, change{j.Submit, j.podSize(), j.pods()}, change{j.Submit + j.Duration, j.podSize(), -j.pods()})
+		kind := podKind{size: j.podSize(), gpuModel: j.GPUModel}
+		changes = append(changes, change{j.Submit, kind, j.pods()}, change{j.Submit + j.Duration, kind, -j.pods()})
 		traceEnd = max(traceEnd, j.Submit)
 	}
 	slices.SortStableFunc(changes, func(a, b change) int { return cmp.Compare(a.at, b.at) })
@@ -55,7 +57,7 @@ func (r *Replay) Surcharge() (inTrace, total float64) {
 		if c.at <= traceEnd {
 			inTrace = total
 		}
-		running.add(podKind{size: c.size}, c.pods)
+		running.add(c.kind, c.pods)
 		last = c.at
 	}
 	return inTrace, total

@@ -19,16 +19,18 @@ type podKind struct {
 	size int
 	// capacityType is empty if the pod accepts both Spot and on-demand instances.
 	capacityType string
+	// gpuModel is empty if the pod accepts all models.
+	gpuModel string
 }
 
 func (k podKind) selects(g *pool) bool {
-	return k.capacityType == "" || k.capacityType == capacityTypeOf(g.Group)
+	return (k.capacityType == "" || k.capacityType == capacityTypeOf(g.Group)) && g.hasModel(k.gpuModel)
 }
 
 // add adds pods of one kind, or removes some if the number is negative.
 func (d *demand) add(kind podKind, pods int) {
 	k, found := slices.BinarySearchFunc(*d, kind, func(c podCount, kind podKind) int {
-		return cmp.Or(cmp.Compare(kind.size, c.size), cmp.Compare(kind.capacityType, c.capacityType))
+		return cmp.Or(cmp.Compare(kind.size, c.size), cmp.Compare(kind.capacityType, c.capacityType), cmp.Compare(kind.gpuModel, c.gpuModel))
 	})
 	if !found {
 		*d = slices.Insert(*d, k, podCount{podKind: kind})

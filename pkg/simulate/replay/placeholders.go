@@ -16,7 +16,7 @@ func (b *baseline) projectPlaceholders(taken map[*machine]int, left *demand) {
 	if b.Baselines.PlaceholderGPUs == 0 {
 		return
 	}
-	kind, missing := podKind{1, b.Baselines.Spot.capacityTypeOf(Job{})}, b.placeholders()
+	kind, missing := b.kindOf(Job{}), b.placeholders()
 	for _, stage := range []struct{ ready, used bool }{{true, true}, {true, false}, {false, false}} {
 		for _, m := range b.nodes {
 			if m.ready != stage.ready || (m.used > 0) != stage.used || m.cordoned || !kind.selects(m.pool) {

@@ -5,8 +5,13 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/labels"
+
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
 	"github.com/capmgr/capmgr/pkg/simulate/timeline"
 )
@@ -28,6 +33,8 @@ type pool struct {
 	price float64
 	// slots is how many GPUs of a node the jobs can use, given the CPU and memory that they request for each GPU.
 	slots int
+	// gpuModel is empty if it is unknown.
+	gpuModel string
 	// idleTime is how long its nodes may stay empty.
 	idleTime time.Duration
 	// retryAt is the end of its back-off.
@@ -42,7 +49,7 @@ func (r *Replay) pools() (pools []*pool) {
 		g := groups[config.Name]
 		slots := int(min(g.Shape.GPUs, g.Shape.MilliCPU/milliCPUPerGPU, g.Shape.Memory/(memoryMiBPerGPU<<20), g.Shape.Pods))
 		if slots > 0 {
-			pools = append(pools, &pool{Group: g, config: config, price: r.hourlyPrice(g, config), slots: slots})
+			pools = append(pools, &pool{Group: g, config: config, price: r.hourlyPrice(g, config), slots: slots, gpuModel: modelOf(g, config)})
 		}
 	}
 	slices.SortStableFunc(pools, func(x, y *pool) int { return cmp.Compare(x.pricePerSlot(), y.pricePerSlot()) })
@@ -58,6 +65,15 @@ func (r *Replay) hourlyPrice(g *simulate.Group, config *v1alpha1.NodeGroup) floa
 }
 
 func (p *pool) pricePerSlot() float64 { return p.price / float64(p.slots) }
+
+func modelOf(g *simulate.Group, config *v1alpha1.NodeGroup) string {
+	return models.OfNode(labels.Merge(config.Labels, labels.Set{corev1.LabelInstanceTypeStable: g.InstanceType}))
+}
+
+// hasModel reports whether the nodes suit a job that needs a model, which may be empty. As in capmgr, an unknown model rules nothing out.
+func (p *pool) hasModel(needed string) bool {
+	return needed == "" || p.gpuModel == "" || snapshot.IsModel(p.gpuModel, needed)
+}
 
 func (p *pool) isSpot() bool { return p.CapacityType == v1alpha1.CapacityTypeSpot }
 

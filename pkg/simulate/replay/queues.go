@@ -36,3 +36,18 @@ func (r *Replay) QueueWarnings() (warnings []string) {
 	}
 	return warnings
 }
+
+// ModelWarnings returns a warning for each GPU model in the trace that no node group has.
+func (r *Replay) ModelWarnings() (warnings []string) {
+	jobs, pools := map[string]int{}, r.pools()
+	for _, j := range r.Jobs {
+		jobs[j.GPUModel]++
+	}
+	for _, model := range slices.Sorted(maps.Keys(jobs)) {
+		if model != "" && !slices.ContainsFunc(pools, func(p *pool) bool { return p.hasModel(model) }) {
+			warnings = append(warnings, fmt.Sprintf("%d of the %d jobs need the GPU model %s, which no node group has, so they never start",
+				jobs[model], len(r.Jobs), model))
+		}
+	}
+	return warnings
+}

@@ -24,6 +24,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/cloud"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/simulate"
@@ -265,6 +266,9 @@ func (j Job) Manifest(queue, schedulerName string) *batchv1.Job {
 				v1alpha1.GPUResource:  *resource.NewQuantity(gpus, resource.DecimalSI),
 			}}},
 		},
+	}
+	if j.GPUModel != "" {
+		job.Spec.Template.Labels = map[string]string{models.Label: j.GPUModel}
 	}
 	if j.hasCheckpoints() { // Without this policy, a real Job would fail at its seventh evicted pod instead of resuming.
 		job.Spec.PodFailurePolicy = &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{

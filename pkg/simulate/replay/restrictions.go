@@ -42,6 +42,7 @@ var restrictions = []restriction{
 			q.Annotations[v1alpha1.ScalingAnnotation] = "{maxNewNodesPerHour: 1000000000}"
 		}
 	}),
+	queueSetting("the annotation "+v1alpha1.GPUModelsAnnotation, func(q *queuev2.Queue) { delete(q.Annotations, v1alpha1.GPUModelsAnnotation) }),
 	queueSetting("the limit", func(q *queuev2.Queue) {
 		if r := q.Spec.Resources; r != nil {
 			r.GPU.Limit, r.CPU.Limit, r.Memory.Limit = queuev2.Unlimited, queuev2.Unlimited, queuev2.Unlimited

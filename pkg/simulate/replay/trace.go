@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/util/input"
 	"github.com/capmgr/capmgr/pkg/workload/ray"
 )
@@ -24,6 +25,8 @@ type Job struct {
 
 	// GPUs is the size of the whole gang, and is a multiple of GPUsPerPod. A GPUsPerPod of zero means one.
 	GPUs, GPUsPerPod int
+	// GPUModel is empty if any model will do.
+	GPUModel string
 
 	// Submit is the time since the start of the trace.
 	Submit   time.Duration
@@ -53,7 +56,7 @@ const (
 
 var (
 	requiredColumns = []string{"job", "submit_s", "duration_s", "gpus"}
-	optionalColumns = []string{"queue", "vc", "gpus_per_pod", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
+	optionalColumns = []string{"queue", "vc", "gpus_per_pod", "gpu_model", "expected_s", "checkpoint_s", "checkpoint_interval_s"}
 )
 
 // LoadTrace reads the trace in a file, and prints its warnings to out.
@@ -253,6 +256,11 @@ func (t *trace) parseJob(row *table) (j Job, err error) {
 	j.GPUsPerPod = count("gpus_per_pod", min(1, j.GPUs))
 	if err == nil && j.GPUs%j.podSize() != 0 {
 		err = fmt.Errorf("gpus_per_pod: must divide gpus, which counts all pods of the job; got %d and %d", j.GPUsPerPod, j.GPUs)
+	}
+	if name := row.cell("gpu_model"); err == nil && name != "" && j.GPUs > 0 {
+		if j.GPUModel, err = models.Lookup(fmt.Sprintf("%.60s", name)); err != nil {
+			err = fmt.Errorf("gpu_model: %w", err)
+		}
 	}
 	return j, err
 }

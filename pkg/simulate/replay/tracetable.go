@@ -123,10 +123,10 @@ func (t *table) next() error {
 var noValue = regexp.MustCompile(`(?i)^(#?n/?a|nan|null|none)$`)
 
 // cell returns a cell of the current row, or "" if the table or the row lacks the column. A word such as N/A counts as empty only for
-// the GPUs, because it could be the name of a job or a queue.
+// the GPUs and their model, because it could be the name of a job or a queue.
 func (t *table) cell(column string) string {
 	k := slices.Index(t.header, column)
-	if k < 0 || k >= len(t.row) || column == "gpus" && noValue.MatchString(t.row[k]) {
+	if k < 0 || k >= len(t.row) || (column == "gpus" || column == "gpu_model") && noValue.MatchString(t.row[k]) {
 		return ""
 	}
 	return t.row[k]
