@@ -18,6 +18,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -109,7 +110,9 @@ func explainInCluster(cmd *cobra.Command, flags *kubeFlags, target Target) error
 	config := sync.OnceValues(func() (*v1alpha1.Config, error) { return ConfigOf(cmd) })
 	Warn(cmd, outageWarnings(cmd.Context(), cluster{c, config}, manager.namespace, time.Now())...)
 	if target.Kind == "queue" {
-		return explainQueue(cmd, PrinterOf(cmd, time.Now()), c, target.Name, func() []usage.Budget { return manager.budgets(cmd.Context()) })
+		p := PrinterOf(cmd, time.Now())
+		p.ModelUses = func(queue string) []overview.ModelUse { return manager.modelUses(cmd.Context(), queue) }
+		return explainQueue(cmd, p, c, target.Name, func() []usage.Budget { return manager.budgets(cmd.Context()) })
 	}
 	if cmd.Flags().Changed("config") { // Unlike a ConfigMap that the user may not read, a wrong file must not be ignored.
 		if _, err := config(); err != nil {

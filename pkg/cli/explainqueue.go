@@ -18,6 +18,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/spelling"
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
@@ -32,6 +33,8 @@ type queueExplanation struct {
 	Limits        []queueLimit   `json:"limits,omitempty"`
 	Notes         []string       `json:"notes,omitempty"`
 	Budgets       []usage.Budget `json:"budgets,omitempty"`
+
+	GPUModels []overview.ModelUse `json:"gpuModels,omitempty"`
 
 	// path has the queue and its ancestors, starting with the queue itself.
 	path []string
@@ -75,6 +78,9 @@ func explainQueue(cmd *cobra.Command, p Printer, c client.Client, name string, b
 	if err != nil && !isHidden(err) {
 		return err
 	}
+	if !mayNameModels(listed) { // That saves a request to the manager.
+		p.ModelUses = nil
+	}
 	return p.Queue(name, queues, config, budgets)
 }
 
@@ -111,6 +117,7 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 			break
 		}
 		e.addQueue(queues[next])
+		e.addGPUModels(queues[next])
 		e.addIdlePolicy(queues[next])
 	}
 	if claimed := lint.ClaimedNamespaces(q); len(claimed) > 0 {
@@ -132,6 +139,9 @@ func explanationOf(name string, queues map[string]*queuev2.Queue, config *v1alph
 func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1alpha1.Config, budgets func() []usage.Budget) error {
 	e := explanationOf(name, queues, config)
 	e.addSpending(budgets)
+	if p.ModelUses != nil {
+		e.GPUModels = p.ModelUses(name)
+	}
 	if p.JSON {
 		return PrintJSON(p.Out, e)
 	}
@@ -141,6 +151,9 @@ func (p Printer) Queue(name string, queues map[string]*queuev2.Queue, config *v1
 	}
 	fmt.Fprintf(out, "queue/%s\n\n  GPUs: %.6g in use, %.6g requested, %s guaranteed.\n", name, e.AllocatedGPUs,
 		e.RequestedGPUs, quota)
+	for _, u := range e.GPUModels {
+		fmt.Fprintf(out, "  %s.\n", modelUseText(u))
+	}
 	for _, b := range e.Budgets {
 		fmt.Fprintf(out, "  %s.\n", spendingText(b))
 	}

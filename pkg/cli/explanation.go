@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/capmgr/capmgr/api/v1alpha1"
+	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/util/terminal"
@@ -20,6 +21,8 @@ type Printer struct {
 	Out           io.Writer
 	JSON, Verbose bool
 	Now           time.Time
+	// ModelUses returns what a queue uses of each named GPU model, as far as that is known. It may be nil.
+	ModelUses func(queue string) []overview.ModelUse
 }
 
 // PrinterOf returns a Printer that follows the flags of the explain command.

@@ -39,6 +39,7 @@ func (s screen) print() {
 	s.printWaiting()
 	s.printRunning()
 	s.printQueues()
+	s.printModels()
 	s.printNodeGroups()
 	s.printActivity()
 	s.printHidden()
@@ -197,15 +198,17 @@ func (s screen) printWaiting() {
 	columns := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
 	user := optionalCell(slices.ContainsFunc(s.Waiting, func(w overview.WaitingWorkload) bool { return w.User != "" }))
 	place := optionalCell(slices.ContainsFunc(s.Waiting, func(w overview.WaitingWorkload) bool { return w.Place > 0 }))
-	fmt.Fprintf(columns, "WAITING\t%sQUEUE\t%sGPUS\tFOR\tSTARTS\tREASON\n", user("USER"), place("PLACE"))
+	model := optionalCell(slices.ContainsFunc(s.Waiting, func(w overview.WaitingWorkload) bool { return len(w.GPUModels) > 0 }))
+	fmt.Fprintf(columns, "WAITING\t%sQUEUE\t%sGPUS\t%sFOR\tSTARTS\tREASON\n", user("USER"), place("PLACE"), model("MODEL"))
 	for _, w := range s.Waiting {
 		starts := "-"
 		if !w.Expected.IsZero() {
 			starts = overview.Clock(w.Expected, s.Time)
 		}
-		fmt.Fprintf(columns, "%s\t%s%s\t%s%4s\t%s\t%s\t%s\n",
+		fmt.Fprintf(columns, "%s\t%s%s\t%s%4s\t%s%s\t%s\t%s\n",
 			printableName(fullName(w.Name)), user(w.User), cut(printableName(w.Queue), 18), place(w.PlaceText()),
-			snapshot.FormatMilli(w.GPUs), overview.Duration(max(0, s.Time.Sub(w.Since))), starts, printableName(string(w.Reason)))
+			snapshot.FormatMilli(w.GPUs), model(strings.Join(w.GPUModels, ",")),
+			overview.Duration(max(0, s.Time.Sub(w.Since))), starts, printableName(string(w.Reason)))
 	}
 	_ = columns.Flush() // As in the other sections, there is nowhere to report that the output is closed.
 	if s.MoreWaiting > 0 {
@@ -221,7 +224,8 @@ func (s screen) printRunning() {
 	fmt.Fprintln(s)
 	columns := tabwriter.NewWriter(s, 0, 0, 2, ' ', 0)
 	user := optionalCell(slices.ContainsFunc(s.Running, func(w overview.Workload) bool { return w.User != "" }))
-	fmt.Fprintf(columns, "RUNNING\t%sQUEUE\tGPUS\t%8s\tFOR\tENDS\tSTATE\n", user("USER"), "$/H")
+	model := optionalCell(s.hasSeveralModels())
+	fmt.Fprintf(columns, "RUNNING\t%sQUEUE\tGPUS\t%s%8s\tFOR\tENDS\tSTATE\n", user("USER"), model("MODEL"), "$/H")
 	for _, w := range s.Running {
 		price, ends, state := "-", "-", string(w.Reason)
 		if w.Hourly > 0 {
@@ -233,8 +237,9 @@ func (s screen) printRunning() {
 		if w.Reason == plan.Running && w.Health != "" {
 			state = string(w.Health)
 		}
-		fmt.Fprintf(columns, "%s\t%s%s\t%4s\t%8s\t%s\t%s\t%s\n", printableName(fullName(w.Name)), user(w.User), cut(printableName(w.Queue), 18),
-			snapshot.FormatMilli(w.GPUs), price, overview.Duration(max(0, s.Time.Sub(cmp.Or(w.Since, s.Time)))), ends, printableName(state))
+		fmt.Fprintf(columns, "%s\t%s%s\t%4s\t%s%8s\t%s\t%s\t%s\n", printableName(fullName(w.Name)), user(w.User), cut(printableName(w.Queue), 18),
+			snapshot.FormatMilli(w.GPUs), model(strings.Join(w.GPUModels, ",")), price,
+			overview.Duration(max(0, s.Time.Sub(cmp.Or(w.Since, s.Time)))), ends, printableName(state))
 	}
 	_ = columns.Flush() // As in the other sections, there is nowhere to report that the output is closed.
 }

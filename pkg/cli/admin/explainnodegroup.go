@@ -64,6 +64,9 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	for _, text := range awaited(s, g) {
 		line("", "%s", text)
 	}
+	if t := g.Template; t != nil && t.GPUModel != "" {
+		line("GPUs", "%s on each node", snapshot.FormatGPUsOfModel(t.Allocatable.MilliGPU, t.GPUModel))
+	}
 	line("Price", "%s/h each, %s/h now", g.Price, g.Cost().Billed)
 	if g.PriceAssumed {
 		line("", "This price is assumed; capmgr doctor says why")

@@ -132,7 +132,7 @@ func statusesIn(
 	all, withPlace := p.Statuses, overview.WithPlaces(p)
 	advised := func(status *plan.Status) plan.Status {
 		out := *withPlace(status)
-		out.Advice = overview.FullAdvice(s, p, status)
+		out.Advice, out.Message = overview.FullAdvice(s, p, status), overview.FullMessage(s, &out)
 		return out
 	}
 	for _, status := range all {
@@ -211,6 +211,9 @@ func explainQueue(p cli.Printer, s *simulate.ClusterSnapshot, next *plan.Plan, n
 		if q := queues[status.Name]; q != nil {
 			q.Status = execute.QueueStatus(q.Status, status, s.Time)
 		}
+	}
+	if status := next.Queue(name); status != nil {
+		p.ModelUses = func(string) []overview.ModelUse { return overview.ModelUsesOf(status) }
 	}
 	return p.Queue(name, queues, s.Config, func() []usage.Budget { return budgetsOf(s, next) })
 }

@@ -14,6 +14,7 @@ import (
 	queuev2 "github.com/capmgr/capmgr/api/queue/v2"
 	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/console/overview"
+	"github.com/capmgr/capmgr/pkg/gpu/models"
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -25,7 +26,10 @@ import (
 // raiseGPULimits raises the GPU limits of the queue and its ancestors as far as a gang needs. The result is empty if they suffice.
 func raiseGPULimits(in overview.Input, remedy whatif.Remedy) (all candidate) {
 	for _, r := range remedy.Queues {
-		if r.Resource != snapshot.GPU || r.IsQuota {
+		if r.GPUModels != nil {
+			all = all.and(raiseForModel(in, r))
+		}
+		if r.Resource != snapshot.GPU || r.IsQuota || r.GPUModel != "" {
 			continue
 		}
 		all = all.and(candidate{
@@ -39,7 +43,17 @@ func raiseGPULimits(in overview.Input, remedy whatif.Remedy) (all candidate) {
 			}}},
 		})
 	}
+	all.commands = slices.Compact(all.commands) // One command makes all changes to the GPU models of a queue.
 	return all
+}
+
+func raiseForModel(in overview.Input, r whatif.QueueRaise) candidate {
+	return candidate{
+		name:     message.Format("Raise the %s of %s to %s", r.Field(), message.Queue(r.Queue), snapshot.FormatGPUsOfModel(r.To, r.GPUModel)),
+		commands: []string{overview.PatchCommand(r)},
+		needs:    []overview.Permission{overview.QueuePermission("patch", r.Queue)},
+		edits:    []edit{{in.Snapshot.Queue(r.Queue).UID, annotate(v1alpha1.GPUModelsAnnotation, models.FormatQuotas(r.GPUModels))}},
+	}
 }
 
 // allowPurchases returns alternatives that let capmgr buy nodes for a gang.

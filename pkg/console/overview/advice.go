@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scaling/limits"
+	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 	"github.com/capmgr/capmgr/pkg/workload/lint"
 )
@@ -59,8 +60,7 @@ func roomInQueues(s *snapshot.Snapshot, p *plan.Plan, status *plan.Status) messa
 		gangs, remedy = gangs[:1], whatif.RemedyFor(s, p, g)
 	}
 	for _, r := range remedy.Queues {
-		field, value := queueField(r)
-		settings = append(settings, message.Format("spec.resources.%s.%s of %s to %s", r.Resource, field, message.Queue(r.Queue), value))
+		settings = append(settings, message.Format("%s to %s", explain.QueueSetting(r.QueueLimit), queueValue(r)))
 		queues = append(queues, r.Queue)
 	}
 	if len(settings) == 0 {
@@ -81,8 +81,13 @@ func finishedUserOf(s *snapshot.Snapshot, limit plan.QueueLimit) message.Text {
 		if limit.Resource != snapshot.GPU || g.End == nil || !g.NonPreemptible || !slices.Contains(s.Path(g.Queue), limit.Queue) {
 			continue
 		}
-		if gpus := gang.New(g).Allocated.MilliGPU; gpus > 0 {
-			return message.Format("Deleting the finished %s would free %s", g.Ref().Mention(), snapshot.FormatGPUs(gpus)).Optional()
+		gpus := gang.New(g).Allocated.MilliGPU
+		if limit.GPUModel != "" {
+			gpus = snapshot.GPUsOfModel(gang.New(g).Running, limit.GPUModel)
+		}
+		if gpus > 0 {
+			freed := snapshot.FormatGPUsOfModel(gpus, limit.GPUModel)
+			return message.Format("Deleting the finished %s would free %s", g.Ref().Mention(), freed).Optional()
 		}
 	}
 	return message.Text{}

@@ -101,44 +101,52 @@ func valueWithUnit(r limits.Raise) string {
 	}
 }
 
-// patchQueues returns the commands that raise limits and quotas, one command for each queue.
+// patchQueues returns the commands that raise limits and quotas. Each queue gets one command for its spec, and one for its GPU models.
 func patchQueues(raises []whatif.QueueRaise) (commands suggestion) {
 	for len(raises) > 0 {
-		queue := raises[0].Queue
-		resources := map[string]map[string]json.Number{}
-		for ; len(raises) > 0 && raises[0].Queue == queue; raises = raises[1:] {
-			resource := raises[0].Resource.String()
-			if resources[resource] == nil {
-				resources[resource] = map[string]json.Number{}
-			}
-			field, value := queueField(raises[0])
-			resources[resource][field] = value
+		first, count := raises[0], 1
+		for count < len(raises) && raises[count].Queue == first.Queue && (raises[count].GPUModel == "") == (first.GPUModel == "") {
+			count++
 		}
 		if len(commands) > 0 {
 			commands = append(commands, suggestToAll(" && ")...)
 		}
-		//nolint:errchkjson // It has only strings and valid numbers.
-		patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}})
-		command := Command("kubectl", "patch", "queue", queue, "--type", "merge", "-p", string(patch))
-		commands = append(commands, suggest(command, queueObject(queue), QueuePermission("patch", queue))...)
+		if first.GPUModel == "" {
+			commands = append(commands, patchSpec(raises[:count])...)
+		} else {
+			commands = append(commands, annotateQueue(first)...)
+		}
+		raises = raises[count:]
 	}
 	return commands
+}
+
+// patchSpec returns the command that raises some limits and quotas in the spec of one queue.
+func patchSpec(raises []whatif.QueueRaise) suggestion {
+	queue, resources := raises[0].Queue, map[string]map[string]json.Number{}
+	for _, r := range raises {
+		resource := r.Resource.String()
+		if resources[resource] == nil {
+			resources[resource] = map[string]json.Number{}
+		}
+		resources[resource][r.Field()] = queueValue(r)
+	}
+	//nolint:errchkjson // It has only strings and valid numbers.
+	patch, _ := json.Marshal(map[string]any{"spec": map[string]any{"resources": resources}})
+	command := Command("kubectl", "patch", "queue", queue, "--type", "merge", "-p", string(patch))
+	return suggest(command, queueObject(queue), QueuePermission("patch", queue))
 }
 
 // PatchCommand returns the command that makes one change to a queue.
 func PatchCommand(r whatif.QueueRaise) string { return patchQueues([]whatif.QueueRaise{r})[0].Text }
 
-// queueField returns the Queue field that a change sets, and its new value in GPUs, millicores or megabytes.
-func queueField(r whatif.QueueRaise) (field string, value json.Number) {
-	field = "limit"
-	if r.IsQuota {
-		field = "quota"
-	}
+// queueValue returns the new value of a limit or quota, in GPUs, millicores or megabytes.
+func queueValue(r whatif.QueueRaise) json.Number {
 	switch r.Resource {
 	case snapshot.GPU:
-		return field, json.Number(snapshot.FormatMilli(r.To))
+		return json.Number(snapshot.FormatMilli(r.To))
 	case snapshot.Memory:
-		return field, json.Number(fmt.Sprint((r.To + 999_999) / 1_000_000))
+		return json.Number(fmt.Sprint((r.To + 999_999) / 1_000_000))
 	}
-	return field, json.Number(fmt.Sprint(r.To))
+	return json.Number(fmt.Sprint(r.To))
 }

@@ -20,6 +20,9 @@ type NodeGroup struct {
 	Max          int              `json:"maxNodes,omitempty"`
 	Hourly       snapshot.Dollars `json:"hourlyMicroDollars"`
 
+	// GPUModel is empty if it is unknown, and for the nodes that belong to no node group.
+	GPUModel string `json:"gpuModel,omitempty"`
+
 	// NodePrice is what one more node would cost per hour, after the discount.
 	NodePrice snapshot.Dollars `json:"nodePriceMicroDollars,omitempty"`
 
@@ -63,6 +66,8 @@ type Node struct {
 	State NodeState `json:"state"`
 	GPUs  int       `json:"gpus"`
 	Used  int       `json:"usedGPUs"`
+	// GPUModel is empty if it is unknown.
+	GPUModel string `json:"gpuModel,omitempty"`
 	// Queue is the queue that uses most of the node.
 	Queue  string           `json:"queue,omitempty"`
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars"`
@@ -89,6 +94,9 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 	}
 	for _, g := range s.NodeGroups {
 		group := NodeGroup{Name: g.Name, InstanceType: g.InstanceType, Zone: g.Zone, Max: g.Max, NodePrice: g.Price, Nodes: byGroup[g.Name]}
+		if g.Template != nil {
+			group.GPUModel = g.Template.GPUModel
+		}
 		for _, i := range g.Instances {
 			if i.Node != "" || i.IsGoing() {
 				continue
@@ -96,6 +104,7 @@ func nodeGroupsOf(in Input) (out []NodeGroup) {
 			n := Node{
 				State:    NodeComing,
 				GPUs:     gpusOfNode(g),
+				GPUModel: group.GPUModel,
 				Hourly:   g.InstanceCost(i).Billed,
 				note:     coming[i.ID].note,
 				UsableAt: coming[i.ID].at,
@@ -158,7 +167,7 @@ func nodeOf(
 	in Input, n *snapshot.Node, g *snapshot.NodeGroup,
 	gangs map[snapshot.GangID]*snapshot.Gang, coming map[string]arrival,
 ) Node {
-	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000), instance: n.InstanceID}
+	out := Node{Name: n.Name, State: NodeInUse, GPUs: int(n.Allocatable.MilliGPU / 1000), GPUModel: n.GPUModel, instance: n.InstanceID}
 	used, byQueue := int64(0), map[string]int64{}
 	var users []message.Text
 	named := map[snapshot.ObjectRef]bool{}

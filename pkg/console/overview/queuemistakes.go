@@ -28,6 +28,7 @@ func (f *finder) findQueueMistakes() {
 		f.checkLimitAnnotation(q, v1alpha1.MaxMonthlyCostAnnotation, q.MonthlyBudget)
 		f.checkHourlyLimit(q)
 		f.checkAboveLimit(q)
+		f.checkGPUModels(q)
 		for _, warning := range q.Warnings {
 			f.add(queueMistake+"key/"+q.Name+"/"+warning, finding{
 				Class:   Wastes,

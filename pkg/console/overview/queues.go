@@ -28,6 +28,9 @@ type Queue struct {
 	Quota int64 `json:"quotaMilliGPU"`
 	Limit int64 `json:"limitMilliGPU"`
 
+	// GPUModels has an entry for each model that any queue names.
+	GPUModels []ModelUse `json:"gpuModels,omitempty"`
+
 	// Budget is nil if the queue has no monthly budget of its own, if its spending is unknown, or if the viewer may not see it.
 	Budget *Budget `json:"budget,omitempty"`
 
@@ -168,6 +171,7 @@ func (t *tree) addChildren(parent string, depth int) (total backlog) {
 		}
 		if status := t.Plan.Queue(q.Name); status != nil {
 			out.Used, out.Promised, out.FairShare = status.Allocated.MilliGPU, status.Promised.MilliGPU, status.FairShare.MilliGPU
+			out.GPUModels = ModelUsesOf(status)
 			if b := status.Budget; b != nil && t.Snapshot.PastUsage != nil {
 				out.Budget = &Budget{Allowed: b.Allowed, Spent: b.Spent}
 			}

@@ -7,6 +7,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scheduler/whatif"
 )
 
 // Viewer describes a user's permissions in the cluster. docs/admin/security.md explains what each of them lets the user see.
@@ -49,10 +50,18 @@ type view struct {
 	reader    *plan.Reader
 	tariff    *billing.Tariff
 	ownQueues map[string]bool // These queues accept the viewer's workloads.
+	models    func() *whatif.Models
 }
 
 func (v Viewer) of(in Input) view {
-	out := view{v, v.Reader(in.Snapshot), billing.NewTariff(in.Snapshot), map[string]bool{}}
+	out := view{v, v.Reader(in.Snapshot), billing.NewTariff(in.Snapshot), map[string]bool{}, nil}
+	var known *whatif.Models
+	out.models = func() *whatif.Models { // Finding them reads all nodes, and most views do not need them.
+		if known == nil {
+			known = whatif.ModelsOf(in.Snapshot)
+		}
+		return known
+	}
 	for k, g := range in.Snapshot.Gangs {
 		reason := in.Plan.Statuses[k].Reason
 		if v.sees(g) && !out.ownQueues[g.Queue] && reason != plan.NotLeafQueue {

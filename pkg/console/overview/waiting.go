@@ -175,6 +175,10 @@ func (f *finder) initCommand() suggestion {
 // exceedsLimit reports a gang that is larger than the limit of its queue.
 func (f *finder) exceedsLimit(w waiter) {
 	limit := w.status.Obstacle.Limit
+	if limit.GPUModel != "" {
+		f.waitForModel(w)
+		return
+	}
 	if limit.Queue == "" || limit.Resource != snapshot.GPU {
 		f.waitForAdvice(w)
 		return
@@ -196,6 +200,10 @@ func (f *finder) exceedsLimit(w waiter) {
 // waitForLimit reports a gang that has to wait until other gangs of its queue have ended.
 func (f *finder) waitForLimit(w waiter) {
 	limit := w.status.Obstacle.Limit
+	if limit.GPUModel != "" {
+		f.waitForModel(w)
+		return
+	}
 	use := f.Plan.Queue(limit.Queue)
 	if use == nil {
 		f.waitForMessage(w)

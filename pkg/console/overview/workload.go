@@ -29,6 +29,9 @@ type Workload struct {
 	GPUs   int64            `json:"milliGPU"`
 	Hourly snapshot.Dollars `json:"hourlyMicroDollars,omitempty"`
 
+	// GPUModels has the models on which it runs, or else those that it asks for. It is empty if they are unknown, or if any will do.
+	GPUModels []string `json:"gpuModels,omitempty"`
+
 	// Since is when the workload began to run or to wait, or when it finished.
 	Since time.Time `json:"since"`
 	// Expected is the expected end of a running workload, or the expected start of a waiting one. It is zero if unknown.
@@ -282,6 +285,7 @@ func workloadOf(in Input, v view, g *snapshot.Gang, status *plan.Status, place i
 		OfRayService: g.RootOwner.Kind == "RayService",
 		HasDashboard: rayHead(g) != nil,
 	}
+	w.GPUModels = v.modelsOf(g)
 	if v.sees(g) {
 		w.User = g.User
 	}
@@ -382,7 +386,7 @@ func FullerStatus(in Input, viewer Viewer, o message.Object) *plan.Status {
 		return nil
 	}
 	advised := *withPlace(status)
-	advised.Advice = FullAdvice(in.Snapshot, in.Plan, status)
+	advised.Advice, advised.Message = FullAdvice(in.Snapshot, in.Plan, status), FullMessage(in.Snapshot, &advised)
 	fuller, written := viewer.Reader(in.Snapshot).Status(&advised), plan.ReaderOf(in.Snapshot, o.Namespace).Status(status)
 	isCondition := (status.Pending() || status.Health == snapshot.Failing) && (o.Kind == "Pod" || len(pods) > 0)
 	if !isCondition && fuller.SameAs(written) && fuller.Details.Text() == written.Details.Text() {

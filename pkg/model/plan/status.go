@@ -175,6 +175,14 @@ type QueueLimit struct {
 	GPUModel string
 }
 
+// Field returns "quota" or "limit".
+func (l QueueLimit) Field() string {
+	if l.IsQuota {
+		return "quota"
+	}
+	return "limit"
+}
+
 // StatusOf returns a status for a gang, with its objects filled in but no reason yet.
 func StatusOf(g *snapshot.Gang) Status {
 	s := Status{Gang: g.Ref(), Queue: g.Queue, LastWritten: g.LastStatus}

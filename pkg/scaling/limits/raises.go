@@ -1,6 +1,8 @@
 package limits
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -29,3 +31,25 @@ func (l *Account) Raises(path []string, g *snapshot.NodeGroup, count int) (out [
 
 // Value formats To in the way that a user would write it in the setting.
 func (r *Raise) Value() string { return r.Kind.Unit().Value(r.To) }
+
+// Assume counts a purchase whatever the limits are, so that the raises for the next one include it.
+func (l *Account) Assume(path []string, g *snapshot.NodeGroup, count int) { l.add(path, g, count) }
+
+// FreeReserved returns how many more nodes the reservations of a group are known to hold. If the cloud does not count them, the group's
+// maximum is all that is known.
+func FreeReserved(g *snapshot.NodeGroup) (free int) {
+	for _, r := range g.Reservations {
+		free += r.Available
+	}
+	if slices.ContainsFunc(g.Reservations, func(r snapshot.CapacityReservation) bool { return r.Uncounted }) {
+		return min(free, max(0, g.Max-LiveInstances(g)))
+	}
+	return free
+}
+
+// ExceedsReservation reports whether the nodes that a limit refuses would have to be reserved, and are not known to be. A higher limit would
+// then not help.
+func (e *Exceeded) ExceedsReservation() bool {
+	g := e.Group
+	return e.Kind.IsPerGroup() && g.OnlyReserved() && e.Used+e.Needed() > int64(LiveInstances(g)+FreeReserved(g))
+}

@@ -14,16 +14,16 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// queueSetting returns the field of a Queue that has a limit or quota.
+// QueueSetting returns the field of a Queue that has a limit or quota.
+func QueueSetting(l plan.QueueLimit) message.Text {
+	if l.GPUModel != "" {
+		return message.Format("the %s for %s in the annotation capmgr.io/gpu-models of %s", l.Field(), l.GPUModel, message.Queue(l.Queue))
+	}
+	return message.Format("spec.resources.%s.%s of %s", l.Resource, l.Field(), message.Queue(l.Queue))
+}
+
 func queueSetting(l *queue.Exceeded) message.Text {
-	field := "limit"
-	if l.Quota {
-		field = "quota"
-	}
-	if l.Model != "" {
-		return message.Format("the %s for %s in the annotation capmgr.io/gpu-models of %s", field, l.Model, message.Queue(l.Queue.Name))
-	}
-	return message.Format("spec.resources.%s.%s of %s", l.Resource, field, message.Queue(l.Queue.Name))
+	return QueueSetting(plan.QueueLimit{Queue: l.Queue.Name, Resource: l.Resource, IsQuota: l.Quota, GPUModel: l.Model})
 }
 
 // exceedsLimitAdvice names the limit that a gang exceeds, and the limits on purchases that would stop it next.

@@ -7,12 +7,15 @@ import (
 
 // Setting names the field that sets a limit, and where that field is.
 func Setting(e *limits.Exceeded) message.Text {
+	if e.ExceedsReservation() {
+		return reservationSetting(e)
+	}
 	if e.Kind == limits.MaxNodesOfGroup {
 		if e.ProviderLimit != "" {
 			return message.Format("the number of nodes of node group %s under %s", e.Group.Name, e.ProviderLimit)
 		}
 		if e.Group.MaxIsReserved {
-			return message.Plain("the size of the capacity reservation of node group " + e.Group.Name)
+			return reservationSetting(e)
 		}
 		if e.Group.MaxIsOfCloud {
 			return message.Plain("the maximum size of the Auto Scaling group of node group " + e.Group.Name)
@@ -24,6 +27,10 @@ func Setting(e *limits.Exceeded) message.Text {
 		field += "." + e.Group.Name
 	}
 	return settingIn(e.Source, e.Queue, field)
+}
+
+func reservationSetting(e *limits.Exceeded) message.Text {
+	return message.Plain("the size of the capacity reservation of node group " + e.Group.Name)
 }
 
 // settingIn says where a field of a queue's limits is set. Without a queue, the field is one of the cluster's limits.

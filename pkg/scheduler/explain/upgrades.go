@@ -46,6 +46,9 @@ func (x *Explainer) addUpgrade(g *gang.Info, r *facts.Result, needs snapshot.Res
 	}
 	old, l := x.Ordered[k], r.Limit
 	both, oldQueue := needs.Add(old.Allocated), x.Queues.ByName[old.Queue]
+	if l != nil && l.Model != "" { // The old cluster may run on another model.
+		both.MilliGPU = needs.MilliGPU + x.useOfLimit(l, old)
+	}
 	if l == nil || oldQueue == nil || !oldQueue.IsBelow(l.Queue) || l.Resource.Of(both) <= l.Allowed {
 		s.Message = s.Message.Then("The old cluster, %s, keeps its capacity until the upgrade is complete", old.Ref().Mention())
 		return

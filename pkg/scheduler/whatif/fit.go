@@ -12,9 +12,12 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// byNode checks the rules that depend only on a pod and a node: taints, node selectors and required node affinity. The other filters of
-// kube-scheduler need the state of the scheduling loop, which this package cannot use. HasUncheckedRules says when they matter.
+// byNode checks the rules that depend only on a pod and a node: the GPU model, taints, node selectors and required node affinity. The other
+// filters of kube-scheduler need the state of the scheduling loop, which this package cannot use. See HasUncheckedRules.
 type byNode struct{}
+
+// modelLabel is the label by which a pod in a snapshot asks for a GPU model.
+const modelLabel = "ray.io/accelerator-type"
 
 func (f byNode) Fits(p *snapshot.Pod, n *snapshot.Node, _ []snapshot.PlannedChange, _ bool) (string, error) {
 	return f.FitsClass(p, n), nil
@@ -33,6 +36,9 @@ func (byNode) FitsClass(p *snapshot.Pod, n *snapshot.Node) string {
 	}
 	if matches, _ := nodeaffinity.GetRequiredNodeAffinity(p.Object).Match(n.Object); !matches { // An invalid term matches no node.
 		return "the node is not selected"
+	}
+	if asked := p.Object.Labels[modelLabel]; asked != "" && n.GPUModel != "" && !snapshot.IsModel(n.GPUModel, asked) {
+		return "the node has another GPU model"
 	}
 	return ""
 }

@@ -15,10 +15,12 @@ type QueueRaise struct {
 	plan.QueueLimit
 
 	To int64
+	// GPUModels is what the queue's annotation has to say after all raises. It is set for a GPU model, unless that annotation is invalid.
+	GPUModels []snapshot.ModelQuota
 }
 
 // QueueRaises returns the limits and quotas that are too low for some gangs to start together, beside what the plan
-// says that their queues and the ancestors of these use. They are ordered by queue and resource.
+// says that their queues and the ancestors of these use. They are ordered by queue and resource, and those for GPU models come last.
 func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (raises []QueueRaise) {
 	needed, nonPreemptible := map[string]snapshot.Resources{}, map[string]snapshot.Resources{}
 	for _, g := range gangs {
@@ -39,12 +41,12 @@ func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (r
 			check := func(isQuota bool, allowed snapshot.ResourceLimit, used, more snapshot.Resources) {
 				if total := d.Of(used) + d.Of(more); d.Of(more) > 0 && total > allowed.Of(d) {
 					limit := plan.QueueLimit{Queue: q.Name, Resource: d, IsQuota: isQuota, Allowed: allowed.Of(d)}
-					raises = append(raises, QueueRaise{limit, total})
+					raises = append(raises, QueueRaise{QueueLimit: limit, To: total})
 				}
 			}
 			check(false, q.Limit, status.Allocated, needed[q.Name])
 			check(true, q.Quota, status.NonPreemptible, nonPreemptible[q.Name])
 		}
 	}
-	return raises
+	return append(raises, modelRaises(s, gangs)...)
 }
