@@ -62,7 +62,7 @@ var stories = map[string]func(p testPlayground, page string){
 		p.lacks("/ui/", "still holds")
 		p.pass(2 * time.Minute)
 		p.shows(page, "Finished", "idle, to be terminated at")
-		p.pass(6 * time.Minute) // At the default speed, 40 seconds have passed.
+		p.pass(6 * time.Minute)                                                                                                                      // At the default speed, 40 seconds have passed.
 		p.shows(page, "Terminated", "Total cost $0.84", "booting nodes")
 		p.lacks(page, "Idle")
 	},
@@ -96,6 +96,14 @@ var stories = map[string]func(p testPlayground, page string){
 		p.shows(page, "BudgetExceeded")
 		prints(p.t, "explain --playground tune", "15.37")
 		p.shows("/ui/statuses/default/RayCluster/tune", "15.37")
+	},
+	"reclaim": func(p testPlayground, page string) {
+		p.pass(10 * time.Minute)
+		p.shows(page, "distill Running", "grasp", "g5-xlarge")
+		prints(p.t, "explain --playground distill", "It runs on A10G GPUs")
+		prints(p.t, "explain --playground grasp", "It runs on L40S GPUs")
+		prints(p.t, "explain --playground queue/robotics", "L40S: 2 in use, 2 guaranteed.")
+		p.pass(time.Hour) // After several purchases within an hour, capmgr would keep the nodes of the next story as spare GPUs.
 	},
 }
 

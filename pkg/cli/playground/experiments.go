@@ -91,6 +91,16 @@ var experiments = []experiment{
 		},
 		func(d decision) bool { return d.hasReason("train", plan.Running) },
 	},
+	{
+		web.Experiment{
+			ID: "reclaim", File: "grasp.yaml", Page: "/ui/workloads/default/raycluster/distill", Title: "Take reserved GPUs back",
+			Effect: "Their owner gets its L40S, and the borrower continues on A10Gs.",
+		},
+		func(d decision) bool {
+			distill, _ := d.find("distill")
+			return snapshot.GPUsOfModel(distill.Members, "L40S") > 0
+		},
+	},
 }
 
 // isDone reports whether the directory has the experiment's file, or whether another file has created the workload of that name.

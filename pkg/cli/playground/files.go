@@ -100,7 +100,7 @@ func (o Options) fill(start *simulate.ClusterSnapshot, jobs []replay.Job) error 
 		names = append(names, pastMarker)
 		fallthrough
 	default:
-		exampleQueues = []string{"research", "serving", "speech", "vision"}
+		exampleQueues = []string{"interns", "research", "robotics", "serving", "speech", "vision"}
 	}
 	for _, name := range names {
 		files[name] = exampleFile(name)

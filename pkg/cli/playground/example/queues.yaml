@@ -50,3 +50,25 @@ spec:
     gpu: {quota: 4, limit: 4, overQuotaWeight: 1}
     cpu: {quota: -1, limit: -1}
     memory: {quota: -1, limit: -1}
+---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata:
+  name: robotics
+  annotations:
+    capmgr.io/gpu-models: "{L40S: {quota: 2}}" # The reservation is theirs. Other teams may borrow it while it is idle.
+spec:
+  resources:
+    gpu: {quota: 2, limit: 2, overQuotaWeight: 1}
+    cpu: {quota: -1, limit: -1}
+    memory: {quota: -1, limit: -1}
+---
+apiVersion: scheduling.run.ai/v2
+kind: Queue
+metadata:
+  name: interns
+spec:
+  resources:
+    gpu: {quota: 2, limit: 2, overQuotaWeight: 1}
+    cpu: {quota: -1, limit: -1}
+    memory: {quota: -1, limit: -1}

@@ -118,3 +118,26 @@ spec:
       spec:
         containers:
         - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 4}}}
+---
+# distill accepts any GPU model, and borrows the reserved L40S of the team robotics.
+apiVersion: ray.io/v1
+kind: RayCluster
+metadata:
+  name: distill
+  labels: {kai.scheduler/queue: interns}
+  annotations: {capmgr.io/checkpoint-interval: 15m}
+spec:
+  headGroupSpec:
+    template:
+      spec:
+        containers:
+        - {name: head, image: rayproject/ray, resources: {limits: {cpu: 1, memory: 4Gi}}}
+  workerGroupSpecs:
+  - groupName: gpu
+    replicas: 2
+    minReplicas: 2
+    maxReplicas: 2
+    template:
+      spec:
+        containers:
+        - {name: worker, image: rayproject/ray, resources: {limits: {cpu: 2, memory: 8Gi, nvidia.com/gpu: 1}}}
