@@ -25,6 +25,8 @@ type Workload struct {
 	// MilliGPUs is the most that it has held at one time, and MilliGPUsPerPod is the request of its largest pod.
 	MilliGPUs       int64 `json:"gpus,omitempty"`
 	MilliGPUsPerPod int64 `json:"gpusPerPod,omitempty"`
+	// GPUModels has the sorted models on which it has run. Earlier releases ignore the field.
+	GPUModels []string `json:"gpuModels,omitempty"`
 
 	Submitted time.Time `json:"submitted,omitzero"`
 	// Started is when its first pod got a node. It is zero if nodes were bought for it and it has never run.
@@ -114,6 +116,9 @@ func (r *record) describe(s share) {
 	if s.pod != nil {
 		if s.pod.Started.Unix() >= r.stoppedAt {
 			r.stoppedAt = 0
+		}
+		if model := s.pod.GPUModel; model != "" && !slices.Contains(r.GPUModels, model) {
+			r.GPUModels = slices.Sorted(slices.Values(append([]string{model}, r.GPUModels...))) // Copies of the record share the list.
 		}
 		r.MilliGPUsPerPod = max(r.MilliGPUsPerPod, s.rate.MilliGPU)
 	}

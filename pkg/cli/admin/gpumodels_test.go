@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"net/http"
 	"regexp"
 	"strings"
 	"testing"
@@ -140,4 +141,24 @@ func TestCommandsShowModels(t *testing.T) {
 	if _ = root.ExecuteContext(t.Context()); !strings.Contains(warnings.String(), mistake) {
 		t.Errorf("capmgr check says: %s", &warnings)
 	}
+}
+
+func TestPagesShowModels(t *testing.T) {
+	p := startWithModels(t, modelQueue("owner", 1, `capmgr.io/gpu-models: "{H100: {quota: 1, limit: 2}}"`), modelQueue("other", 8, ""))
+	p.submit("borrower", "other", 2, "", "")
+	p.submit("first", "owner", 1, "T4", "")
+	p.submit("second", "owner", 1, "A10G", "")
+	p.shows("/ui/workloads/default/raycluster/borrower", "GPU model H100")
+	p.shows("/ui/workloads/default/raycluster/second", "WaitingForQuota", "GPU model A10G")
+	p.shows("/ui/workloads/?q=h100", "1 workload", "borrower", "Running H100", "Matching nodes: h100-")
+	p.shows("/ui/workloads/?q=a10g", "1 workload", "second", "Waiting A10G")
+	p.shows("/ui/queues/", "H100 other 2 0 ∞ 2 over quota H100 owner 0 1 2")
+	p.shows("/ui/queues/owner", "H100 owner 0 1 2", "first 1 T4")
+	p.shows("/ui/node-groups/h100", "GPU model H100")
+	_, found := p.request(http.MethodGet, "/ui/workloads/?q=h100")
+	p.shows("/ui/nodes/"+regexp.MustCompile(`h100-\d+`).FindString(found), "GPU model H100")
+
+	p.write("borrower.yaml", "")
+	p.pass(10 * time.Minute)
+	p.shows("/ui/workloads/?q=h100", "1 workload ended", "borrower")
 }

@@ -67,7 +67,7 @@ func ModelRows(queues []Queue) (rows []ModelRow) {
 
 // ModelText names the GPU models of a workload. It is empty if they are unknown, or if the workload waits for any model.
 func (w Workload) ModelText() string {
-	if w.Running {
+	if w.Running || w.Ending != "" {
 		return strings.Join(w.GPUModels, " and ")
 	}
 	return strings.Join(w.GPUModels, " or ")

@@ -48,7 +48,7 @@ func (v nodeView) parts(f frame) []part {
 	}
 	return []part{
 		{"node-health", banner("State and money", about,
-			g.If(v.GPUs > 0, figure("GPUs", used, fmt.Sprintf("%d of %d in use", v.Used, v.GPUs))),
+			g.If(v.GPUs > 0, figure("GPUs", used, fmt.Sprintf("%d of %d in use", v.Used, v.GPUs))), modelFigure(v.GPUModel),
 			g.If(v.Hourly != 0, figure("Price", perHour(v.Hourly), "")),
 			g.If(v.Cost != 0, figure("Cost so far", g.Text(overview.Sum(v.Cost)), "since "+f.clock(v.Launched))))},
 		{"node-workloads", section("h-runs", len(v.Workloads) > 0,
@@ -88,7 +88,7 @@ func (v nodeGroupView) parts(f frame) []part {
 	return []part{
 		{"group-health", banner("State and money", about,
 			figure("Nodes", withUnit(fmt.Sprint(len(v.Cells)), maximum), ""),
-			figure("Cost now", perHour(v.Hourly), ""),
+			figure("Cost now", perHour(v.Hourly), ""), modelFigure(v.GPUModel),
 			some("Idle", v.Idle), some("Booting", v.Coming), some("Unusable", v.Unusable))},
 		{"group-nodes", section("h-nodes", len(v.Cells) > 0,
 			heading("h-nodes", plan.Count(len(v.Cells), "node")), nodeLines(v.Cells))},
@@ -128,6 +128,7 @@ func (v nodesView) parts(f frame) []part {
 		{"node-groups", section("h-groups", len(v.groups) > 0, heading("h-groups", "Node groups"), table("", v.groups,
 			column[groupView]{"Node group", "name", groupView.link},
 			textColumn("Instance type", "wide", func(group groupView) string { return group.InstanceType }),
+			textColumn("GPU model", "wide", func(group groupView) string { return group.GPUModel }),
 			textColumn("Zone", "wide", func(group groupView) string { return cmp.Or(group.Zone, "Not fixed") }),
 			number("Nodes", "", func(group groupView) int { return len(group.Cells) }),
 			number("Idle", "", func(group groupView) int { return group.Idle }),

@@ -137,7 +137,7 @@ func (v overviewView) waiting(f frame) element {
 	}
 	return section("h-waiting", len(v.Waiting) > 0, heading("h-waiting", "Waiting workloads", moreLink("/ui/workloads/", all)),
 		table("stack", v.Waiting, withoutUnused(v.Waiting, func(w row) workload { return w.Workload },
-			of(nameColumn), of(userColumn), of(queueColumn(placesOf(v.Queues), "")), of(placeColumn), of(gpusColumn),
+			of(nameColumn), of(userColumn), of(queueColumn(placesOf(v.Queues), "")), of(placeColumn), of(gpusColumn), of(modelColumn),
 			of(f.ageColumn("Waiting for", "")), of(f.expectedColumn("Starts", "")),
 			column[row]{"Why", "long quiet", func(w row) g.Node { return sentence(w.Why) }})...))
 }

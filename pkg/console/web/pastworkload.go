@@ -59,7 +59,7 @@ func hasJustGone(w ledger.Workload, l *ledger.Ledger, exists map[snapshot.Object
 func pastRowOf(w ledger.Workload) workload {
 	return workload{
 		Name: message.Spans{{Text: w.Ref.Name, Object: w.Ref.Object()}}, Queue: w.Queue, User: w.User,
-		Reason: plan.Finished, Ending: endingOf(w), GPUs: w.MilliGPUs, Since: w.Ended, Runtime: w.Runtime,
+		Reason: plan.Finished, Ending: endingOf(w), GPUs: w.MilliGPUs, GPUModels: w.GPUModels, Since: w.Ended, Runtime: w.Runtime,
 	}
 }
 

@@ -30,6 +30,7 @@ func (v queuesView) parts(frame) []part {
 	return []part{
 		{"queues-title", banner("Queues", g.Group{h.H1(g.Text(v.title())), para("quiet", g.Text(terms))})},
 		{"queues", section("h-queues", len(v) > 0, heading("h-queues", "GPUs by queue"), queueTable{v, placesOf(v), true}.node())},
+		{"queue-models", modelsCard(v)},
 	}
 }
 
@@ -65,8 +66,8 @@ func (v queueView) parts(f frame) []part {
 	if !v.MoneyHidden {
 		month = v.spending.chartOfQueue(v.Name, color)
 	}
-	halfUnlessUsers := func(e element) element { // The names of users leave too little room for two tables side by side.
-		if slices.ContainsFunc(waiting, func(w workload) bool { return w.User != "" }) {
+	halfUnlessWide := func(e element) element { // Users and models leave too little room for two tables side by side.
+		if slices.ContainsFunc(waiting, func(w workload) bool { return w.User != "" || len(w.GPUModels) > 0 }) {
 			return e
 		}
 		return e.half()
@@ -74,16 +75,17 @@ func (v queueView) parts(f frame) []part {
 	list := func(id, title, state string, rows []workload, columns ...column[workload]) element {
 		all := moreLink("/ui/workloads/?"+url.Values{"queue": {v.Name}, "state": {state}}.Encode(), "Search them")
 		count := fmt.Sprintf("The first %d of %s", maxListed, overview.Thousands(len(rows)))
-		return halfUnlessUsers(section(id, len(rows) > 0, heading(id, title, g.If(len(rows) > maxListed, span("links", note(count), all))),
+		return halfUnlessWide(section(id, len(rows) > 0, heading(id, title, g.If(len(rows) > maxListed, span("links", note(count), all))),
 			workloadTable(rows[:min(len(rows), maxListed)], columns...)))
 	}
 	return []part{
 		{"queue-health", v.banner()},
 		{"queue-use", section("h-use", true, heading("h-use", "GPUs"), v.subtree.node())},
+		{"queue-models", modelsCard(v.subtree.queues)},
 		{"queue-running", list("h-running", "Running", "running", running,
-			boundColumn, userColumn, gpusColumn, f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", ""), costColumn)},
+			boundColumn, userColumn, gpusColumn, modelColumn, f.ageColumn("Running for", "wide"), f.expectedColumn("Ends", ""), costColumn)},
 		{"queue-waiting", list("h-waiting", "Waiting", "waiting", waiting,
-			nameColumn, userColumn, placeColumn, gpusColumn, f.ageColumn("Waiting for", "wide"), f.expectedColumn("Starts", ""),
+			nameColumn, userColumn, placeColumn, gpusColumn, modelColumn, f.ageColumn("Waiting for", "wide"), f.expectedColumn("Starts", ""),
 			textColumn("Reason", "wide quiet", func(w workload) string { return string(w.Reason) }))},
 		{"queue-month", month},
 		{"queue-gpus", v.gpusChart(f, color).half()},

@@ -26,7 +26,7 @@ var (
 	costColumn  = textColumn("Cost", "num", func(w workload) string { return cost(w.Hourly) })
 )
 
-// withoutUnused leaves out the columns for places and users if no row has a value for them.
+// withoutUnused leaves out the columns for places, users and models if no row has a value for them.
 func withoutUnused[T any](rows []T, workloadOf func(T) workload, columns ...column[T]) []column[T] {
 	return slices.DeleteFunc(columns, func(c column[T]) bool { return isUnused(c.name, rows, workloadOf) })
 }
@@ -35,6 +35,8 @@ func isUnused[T any](name string, rows []T, workloadOf func(T) workload) bool {
 	switch name {
 	case placeColumn.name:
 		return !slices.ContainsFunc(rows, func(row T) bool { return workloadOf(row).Place > 0 })
+	case modelColumn.name:
+		return !slices.ContainsFunc(rows, func(row T) bool { return len(workloadOf(row).GPUModels) > 0 })
 	case userColumn.name:
 		return !slices.ContainsFunc(rows, func(row T) bool { return workloadOf(row).User != "" })
 	}

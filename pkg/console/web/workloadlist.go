@@ -66,7 +66,7 @@ func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overv
 	search, queue, state := v.search(), v.query.Get("queue"), v.query.Get("state")
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), search) }
 	isFilteredOut := func(w listed) bool {
-		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.kind(), w.Queue, w.User}, matches) ||
+		return !slices.ContainsFunc([]string{w.object().Name, w.object().Namespace, w.kind(), w.Queue, w.User, w.ModelText()}, matches) ||
 			queue != "" && !slices.Contains(strings.Fields(v.places[w.Queue].Path), queue) ||
 			state != "" && !strings.EqualFold(phaseOf(w.workload), state)
 	}
@@ -86,7 +86,7 @@ func (s *Server) viewWorkloads(r *http.Request, viewer overview.Viewer, in overv
 	}
 	v.queues = slices.DeleteFunc(slices.Sorted(maps.Keys(v.places)), func(name string) bool { return !matches(name) })
 	for _, n := range in.Snapshot.Nodes {
-		if viewer.Nodes && matches(n.Name) && len(v.nodes) < fewNodes {
+		if viewer.Nodes && (matches(n.Name) || matches(n.GPUModel)) && len(v.nodes) < fewNodes {
 			v.nodes = append(v.nodes, n.Name)
 		}
 	}
@@ -205,7 +205,7 @@ func (v workloadsView) filters() g.Node {
 				return h.Option(g.If(name == v.query.Get("queue"), h.Selected()), g.Text(name))
 			})),
 		h.Input(h.Type("search"), h.Name("q"), h.Value(v.query.Get("q")), h.Aria("label", "Filter"),
-			h.Placeholder("Name, user, namespace, kind")),
+			h.Placeholder("Name, user, namespace, model")),
 		h.Button(h.Class("wide"), g.Text("Apply")))
 }
 
@@ -246,12 +246,13 @@ func (v workloadsView) firstColumns(f frame) []sortable {
 		text("Kind", listed.kind),
 		{listedColumn(gpusColumn), "gpus", by(func(w listed) int64 { return -w.GPUs })},
 		{column[listed]{"State", "", state}, "state", by(func(w listed) string { return stateOf(w.workload) })},
+		{listedColumn(modelColumn), "model", by(listed.ModelText)},
 	}
 }
 
 // narrowDetails returns a line for the most important columns that a phone has no room for.
 func (f frame) narrowDetails(w workload) g.Node {
-	details := []string{w.Queue, w.User}
+	details := []string{w.Queue, w.User, w.ModelText()}
 	switch {
 	case w.Reason == plan.Finished:
 		details = append(details, "ended "+f.clock(w.Since))

@@ -90,7 +90,7 @@ func (v workloadView) banner(f frame) element {
 	return banner("State and cost", about, age,
 		g.If(v.Place > 0, figure("Place", g.Text(v.PlaceText()), "in its queue")),
 		g.If(!v.Expected.IsZero() && v.Ending == "", figure(next, g.Text(f.clock(v.Expected)), "estimated")),
-		figure("GPUs", g.Text(gpus(v.GPUs)), gpuState),
+		figure("GPUs", g.Text(gpus(v.GPUs)), gpuState), modelFigure(v.ModelText()),
 		g.If(v.Hourly != 0, figure("Cost now", perHour(v.Hourly), "")),
 		g.If(v.Hourly != 0 || v.Cost != 0, figure(costName, g.Text(overview.Sum(v.Cost)), "in all runs")),
 		g.If(lost > 0, figure("Lost in restarts", g.Text(overview.Sum(lost)), "")))
