@@ -9,7 +9,7 @@ import (
 )
 
 // Restarted returns the gang as it would be if all of its pods were evicted and created again. It has another ID, so
-// that the present pods do not tie it to their zone or domain.
+// that the present pods do not tie it to their zone, domain or GPU model.
 func (i *Info) Restarted() *Info {
 	g := *i.Gang
 	g.ID, g.Members, g.Groups = g.ID+restartedSuffix, nil, slices.Clone(g.Groups)
@@ -17,7 +17,9 @@ func (i *Info) Restarted() *Info {
 		g.Groups[k].Expected = nil
 	}
 	for _, p := range slices.Concat(i.Running, i.Missing) {
-		g.Members = append(g.Members, successorOf(p))
+		successor := successorOf(p)
+		successor.GPUModel = ""
+		g.Members = append(g.Members, successor)
 	}
 	slices.SortStableFunc(g.Members, func(a, b *snapshot.Pod) int { return a.Rank - b.Rank })
 	again := New(&g)
