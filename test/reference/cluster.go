@@ -123,6 +123,9 @@ type cluster struct {
 	// terminatingPods has the terminating pods that are on a node. They are not among the running ones.
 	terminatingPods []*pod
 
+	// modelEntries has what the Queues say about GPU models, by model and then by queue.
+	modelEntries map[string]map[string]modelEntry
+
 	// roleFinders has an entry for the UID of each workload.
 	roleFinders map[types.UID]roleFinder
 }
@@ -136,6 +139,9 @@ func (j *Judge) read() (*cluster, error) {
 	c := &cluster{world: w, objects: w.Objects.Objects(), filters: &j.filters, violated: j.violated, activityOf: j.ActivityOf}
 	c.classes, c.history, c.bootTimes = j.classes, j.past(), j.BootTimes
 	c.readNodes()
+	if err := c.readModels(); err != nil {
+		return nil, err
+	}
 	if err := c.readGangs(j.Manifests); err != nil {
 		return nil, err
 	}

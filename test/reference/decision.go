@@ -220,6 +220,7 @@ func (d *decision) checkEnough(e eviction) {
 	q := question{
 		pods: e.beneficiary.missing(), staying: without(d.running, d.leaving), buyer: e.beneficiary, ignoresScalingLimits: true,
 		allows: func(*pod, *node) bool { return true }, liftsGates: true, // Only pods that do not exist yet can have gates here.
+		mayChangeModel: true,
 	}
 	if slices.Contains(d.restarting, e.beneficiary) {
 		q.pods = e.beneficiary.minimum()
@@ -229,7 +230,7 @@ func (d *decision) checkEnough(e eviction) {
 	_, ok := after.place(q)
 	if !ok { // A booting node raises the skew of a spread, but the victims are gone before it registers.
 		after.nodes = slices.DeleteFunc(slices.Clone(d.nodes), func(n *node) bool { return n.booting })
-		_, ok = after.place(question{pods: q.pods, staying: q.staying, liftsGates: true, ignoresScalingLimits: true})
+		_, ok = after.place(question{pods: q.pods, staying: q.staying, liftsGates: true, ignoresScalingLimits: true, mayChangeModel: true})
 	}
 	if !ok {
 		d.violated(LeastHarm, "an eviction does not let its beneficiary start",
@@ -250,7 +251,7 @@ func (d *decision) checkEnough(e eviction) {
 func (d *decision) checkQuotaOfVictim(e eviction) {
 	isBorrower := func(g *gang) bool {
 		path := d.path(g.queue)
-		return len(path) > 0 && d.isAboveQuota(path[0], d.running)
+		return len(path) > 0 && (d.isAboveQuota(path[0], d.running) || d.borrowsModel(path[0], g.running(), d.running))
 	}
 	if e.relocates || e.gang.queue == e.beneficiary.queue || isBorrower(e.gang) || d.isReclaimable(e.gang) {
 		return
@@ -326,6 +327,7 @@ func (d *decision) checkPurchases() {
 		}
 		d.checkPrice(g)
 		d.checkTurns(g)
+		d.checkBuysOneModel(g)
 		q := d.everythingHeld()
 		for _, e := range d.evictions {
 			if e.relocates || len(e.pods) < len(e.gang.running()) { // A resize does not say whether the workers are only moved.
@@ -336,6 +338,7 @@ func (d *decision) checkPurchases() {
 		q.allows = func(p *pod, n *node) bool {
 			return allows(p, n) && (p.role.gang != g || d.isAsGoodAsNew(n, p))
 		}
+		q.accepts = func(p placement) bool { return !g.mixesModels(p, q.staying) } // One model is a reason to buy.
 		if p, ok := d.placeWithoutDearNodes(q, g, request); ok && len(g.wanted()) > 0 {
 			d.violated(d.blame(NoWaste, g, q), "nodes are bought although the gang fits", "%s: %s", g, p)
 		}
@@ -449,6 +452,7 @@ func (d *decision) checkBinds() {
 			isAsGood := n.zone() == a.node.zone() && (p.needs.gpu > 0 || n.capacity.gpu == 0)
 			return n != a.node && !n.booting && !n.isBilled() && isAsGood && !d.hasRefusedBind(n) && !d.awaitsBind(n, p.role.gang)
 		}
+		q.accepts = func(p placement) bool { return !a.pod.role.gang.mixesModels(p, q.staying) }
 		if p, ok := d.place(q); ok {
 			d.violated(d.blame(NoWaste, a.pod.role.gang, q), "a billed node is used before capacity that is paid for",
 				"%s could stay empty: %s", a.node.name(), p)

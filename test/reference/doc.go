@@ -11,6 +11,7 @@
 //   - shapes.go and domains.go read workloads into the gangs of gangs.go.
 //   - search.go finds a placement for some pods, and filters.go runs kube-scheduler's filters for it.
 //   - limits.go and victims.go say what a gang may use, buy and evict.
+//   - gpumodels.go and onemodel.go have the rules and checks for GPU models.
 //   - budgets.go and idle.go have the rules and checks for monthly budgets and idle policies.
 //   - slips.go has those for changes to Queues and PriorityClasses.
 //   - judge.go and decision.go have the properties, and history.go remembers earlier plans for them.

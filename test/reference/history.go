@@ -29,6 +29,8 @@ type history struct {
 	goesOn map[string]string
 	// mostPods has the most pods that each role has had at a time.
 	mostPods map[string]int
+	// hadOneModel has the roles whose pods all had the same GPU model when their minimum was last complete.
+	hadOneModel map[string]bool
 	// held has the gangs for which the previous plan held capacity that they could not use yet.
 	held map[string]bool
 	// reservations has the latest reservation of each gang that still waits for it.
@@ -63,6 +65,7 @@ func (j *Judge) past() *history {
 			displaced: map[string]bool{}, prepared: map[string]bool{}, hasFailed: map[string]bool{}, timedOut: map[attempt]bool{},
 			succeeded: map[types.UID]*corev1.Pod{}, lastUsed: map[string]time.Time{}, lastWanted: map[string]time.Time{},
 			startedWith: map[string]int{}, lowestMinimum: map[string]int{}, mostPods: map[string]int{}, goesOn: map[string]string{},
+			hadOneModel: map[string]bool{},
 		}
 	}
 	return j.history

@@ -208,9 +208,11 @@ func (j *Judge) checkDecision(d *decision) {
 		d.checkPriorities(g)
 		d.checkOwnerFirst(g)
 		d.checkReservation(g)
+		d.checkOneModel(g)
 	}
 	d.checkRights()
 	d.checkDomains()
+	d.checkModelBounds()
 	if j.HasSlip {
 		d.checkSlip()
 	}

@@ -127,10 +127,10 @@ func (d *decision) otherPurchase(bought purchase, isBetter func([]*simulate.Grou
 		if slices.ContainsFunc(p, func(a assignment) bool { return d.mayPassOver(a.node, a.pod) }) {
 			return false
 		}
-		var nodes []*simulate.Group
-		for _, n := range p.newNodes() {
-			nodes = append(nodes, n.group)
+		if slices.ContainsFunc(bought.gangs, func(g *gang) bool { return g.mixesModels(p, q.staying) }) {
+			return false
 		}
+		nodes := groupsOf(p.newNodes())
 		billed := slices.Concat(nodes, d.dearNodesIn(p, bought.nodes, bought.gangs...))
 		return isBetter(billed) && d.areOnOffer(nodes, bought) && isUniform(slices.Concat(placesOf(q.staying), p), bought.gangs)
 	}

@@ -47,14 +47,24 @@ func (d *decision) checkOwnerFirst(g *gang) {
 		mine, theirs := d.branches(g, other)
 		afterwards := slices.Concat(d.running, d.bound.asRunning())
 		isWithinQuota := !slices.ContainsFunc(mine, func(q *queuev2.Queue) bool { return !staysWithin(q, quotaOf, d.usage(q, afterwards), needed) })
-		return len(mine) > 0 && len(theirs) > 0 && isWithinQuota && sum(other.missing()).gpu > 0 && !d.mayHaveClaim(other) &&
-			d.isAboveQuota(theirs[len(theirs)-1], slices.Concat(d.running, other.missing()))
+		if len(mine) == 0 || len(theirs) == 0 || !isWithinQuota || sum(other.missing()).gpu == 0 || d.mayHaveClaim(other) {
+			return false
+		}
+		rival, starting := theirs[len(theirs)-1], ofRoles(d.bound.asRunning(), other.roles)
+		borrowsModel := len(starting) == len(other.missing()) && d.borrowsModel(rival, starting, slices.Concat(d.running, starting))
+		return borrowsModel || d.isAboveQuota(rival, slices.Concat(d.running, other.missing()))
 	})
 	if len(borrowing) == 0 {
 		return
 	}
 	q := question{pods: g.missing(), staying: slices.Concat(d.running, d.terminatingPods, placement(without(d.bound, borrowing)).asRunning())}
 	q.allows = func(_ *pod, n *node) bool { return !n.booting && (!n.isBilled() || !d.hasScalingLimit(g)) }
+	q.accepts = func(p placement) bool {
+		starting := p.asRunning()
+		return !slices.ContainsFunc(d.path(g.queue), func(own *queuev2.Queue) bool {
+			return d.borrowsModel(own, starting, slices.Concat(q.staying, starting))
+		})
+	}
 	if p, ok := d.place(q); ok {
 		d.violated(InTurn, "a borrower goes before an owner", "%s could have started: %s", g, p)
 	}

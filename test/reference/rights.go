@@ -87,7 +87,11 @@ func (d *decision) mayBeReclaim(e eviction, gone []*pod) bool {
 		for r := range snapshot.NumDimensions {
 			forQuota := withinQuota && isAbove(used, quotasOf(rival), r)
 			forShare := withinShare && isAbove(used, d.sharesOf(rival), r)
-			if request.of(r) > 0 && held.of(r) > 0 && (forQuota || forShare) {
+			hasRight := forQuota || forShare
+			if r == snapshot.GPU {
+				hasRight = d.mayTakeGPUs(e, rights{withinQuota, forQuota, forShare}, gone)
+			}
+			if request.of(r) > 0 && held.of(r) > 0 && hasRight {
 				return true
 			}
 		}
@@ -200,13 +204,15 @@ func (d *decision) isPermittedMove(e eviction) bool {
 		return request != amount{} && d.mayStayWithin(d.path(e.beneficiary.queue), request, quotasOf)
 	})
 	q := d.path(e.gang.queue)[0]
-	if !isEntitled && staysWithin(q, quotaOf, amount{}, d.mostUsage(q, nil)) {
+	if !isEntitled && staysWithin(q, quotaOf, amount{}, d.mostUsage(q, nil)) && !d.borrowsModel(q, e.gang.running(), d.running) {
 		return false
 	}
 	if !e.isResize || e.isShared {
 		return e.relocates || e.isResize
 	}
-	_, fits := d.place(question{pods: slices.Concat(e.beneficiary.missing(), e.pods), staying: without(d.running, d.leaving), liftsGates: true})
+	_, fits := d.place(question{
+		pods: slices.Concat(e.beneficiary.missing(), e.pods), staying: without(d.running, d.leaving), liftsGates: true, mayChangeModel: true,
+	})
 	return fits
 }
 

@@ -28,6 +28,8 @@ type question struct {
 	buyer *gang
 	// ignoresScalingLimits lets the pods use existing nodes whatever the scaling limits of their queues are.
 	ignoresScalingLimits bool
+	// mayChangeModel lets the missing pods of a minimum have another GPU model than its running ones.
+	mayChangeModel bool
 	// liftsGates places pods as if their scheduling gates had been removed.
 	liftsGates bool
 	// ignoresTopology places pods without regard to their Topology levels. Requirements for a single zone or instance type still apply.
@@ -89,6 +91,10 @@ type search struct {
 func (c *cluster) place(q question) (placement, bool) {
 	if !c.withinQueueLimits(q.pods, q.staying) {
 		return nil, false
+	}
+	accepts := q.accepts
+	q.accepts = func(p placement) bool {
+		return c.exceededModelBound(p, q.staying) == "" && (q.mayChangeModel || !changesModel(p, q.staying)) && (accepts == nil || accepts(p))
 	}
 	return c.search(q)
 }

@@ -105,10 +105,15 @@ func (c *cluster) mayReclaim(g *gang, pods []*pod, v victim, victims []victim) b
 			return false
 		}
 	}
+	if !c.ownsModelsOf(v, mine, gpus.gpu) {
+		return false
+	}
 	staying := without(c.running, without(podsOf(victims), v.pods))
 	if sum(v.gang.running()).gpu > 0 {
 		rival := theirs[len(theirs)-1]
-		return c.isAboveQuota(rival, staying) && !c.mayBeCoveredByQuota(pods, v, rival, staying)
+		borrowed := c.usage(rival, staying).gpu - quotasOf(rival).gpu
+		return (c.isAboveQuota(rival, staying) && !c.mayBeCoveredByQuota(pods, v, rival, staying, borrowed)) ||
+			c.mayReclaimModel(pods, v, rival, staying)
 	}
 	// Work without GPUs has to give way only on GPU nodes, and only beyond all finite quotas.
 	isElsewhere := slices.ContainsFunc(v.pods, func(p *pod) bool { return p.node.capacity.gpu == 0 })
@@ -120,8 +125,7 @@ func (c *cluster) mayReclaim(g *gang, pods []*pod, v victim, victims []victim) b
 
 // mayBeCoveredByQuota reports whether a victim is more than twice as large as what its team borrows, while the team has GPUs on a node that
 // some pod could not use even if it were empty.
-func (c *cluster) mayBeCoveredByQuota(pods []*pod, v victim, team *queuev2.Queue, staying []*pod) bool {
-	borrowed := c.usage(team, staying).gpu - quotasOf(team).gpu
+func (c *cluster) mayBeCoveredByQuota(pods []*pod, v victim, team *queuev2.Queue, staying []*pod, borrowed int64) bool {
 	return sum(v.pods).gpu > 2*borrowed && slices.ContainsFunc(staying, func(theirs *pod) bool {
 		return theirs.needs.gpu > 0 && c.isIn(theirs, team) && slices.ContainsFunc(pods, func(p *pod) bool {
 			_, fits := c.placeBeyondLimits(question{pods: []*pod{p}, allows: func(_ *pod, n *node) bool { return n == theirs.node }})

@@ -22,6 +22,7 @@ import (
 var (
 	generatedRuns = flag.Uint64("generated.runs", 0, "the number of generated clusters that the reference judges")
 	generatedFrom = flag.Uint64("generated.from", 1, "the seed of the first generated cluster")
+	generatedWith = flag.String("generated.with", "", "a feature; clusters without it are skipped, and do not count as runs")
 	shrinkEach    = flag.Int("generated.shrink", 1, "how many of the clusters that break the same rule are shrunk and printed")
 )
 
@@ -87,7 +88,7 @@ func TestGeneratedClusters(t *testing.T) {
 	t.Cleanup(func() {
 		rates.report(judged.Load())
 		t.Logf("%d plans were compared with a decision without shortcuts, and %d had run out of budget", compared.Load(), notCompared.Load())
-		if judged.Load() < clustersWithAllFacts || *generatedFrom != 1 {
+		if judged.Load() < clustersWithAllFacts || *generatedFrom != 1 || *generatedWith != "" {
 			skipCheck(t, fmt.Sprintf("only a run with the first %d clusters checks that each kind of fact occurs", clustersWithAllFacts))
 		} else if unseen := reference.UnseenFacts(); len(unseen) > 0 {
 			t.Errorf("no status states these facts any more: %q", unseen)
@@ -96,7 +97,7 @@ func TestGeneratedClusters(t *testing.T) {
 			t.Error("too many searches in these small clusters run out of budget")
 		}
 	})
-	for seed := *generatedFrom; seed < *generatedFrom+*generatedRuns; seed++ {
+	for _, seed := range generatedSeeds(t) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
 			cluster := generate.Draw(seed)
@@ -116,6 +117,20 @@ func TestGeneratedClusters(t *testing.T) {
 			}
 		})
 	}
+}
+
+// generatedSeeds returns the seeds that the flags select.
+func generatedSeeds(t *testing.T) (seeds []uint64) {
+	feature := generate.Feature(*generatedWith)
+	if feature != "" && !slices.Contains(generate.AllFeatures(), feature) {
+		t.Fatalf("-generated.with is %q, want one of %q", feature, generate.AllFeatures())
+	}
+	for seed := *generatedFrom; uint64(len(seeds)) < *generatedRuns; seed++ {
+		if feature == "" || slices.Contains(generate.Draw(seed).Features(), feature) {
+			seeds = append(seeds, seed)
+		}
+	}
+	return seeds
 }
 
 // skipCheck reports a check that cannot run. CI sets CAPMGR_REQUIRE_CHECKS, so that it cannot lose the check by judging fewer clusters.
