@@ -29,6 +29,7 @@ var benchmarks = []benchmark{
 	{name: "team", about: "an example team with 100 GPUs, while 100 jobs wait for each kind of reason", run: ordinaryTeam.measure},
 	{name: "team-large", about: "the same at ten times the size", run: largeTeam.measure},
 	{name: "users", about: "1,000 waiting jobs of 50 users, beside the same jobs without labels", run: costOfTurns},
+	{name: "models", about: "10 and 1,000 waiting jobs, with and without quotas for three GPU models", run: costOfModels},
 	{name: "growth", about: "the first decision on ten times the nodes and pods", run: growth},
 	{name: "runtimes", about: "12,500 pods on 5,000 nodes, with and without known runtimes", run: runtimes},
 	{name: "racks", about: "gangs with unequal roles and a required rack, on 1,000 nodes", run: racks},

@@ -3,7 +3,9 @@ package main
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"runtime/debug"
+	"time"
 
 	"github.com/capmgr/capmgr/test/bench/team"
 )
@@ -64,6 +66,21 @@ func cycles(t *team.Team, rounds int) (last team.Cycle, times []float64) {
 		times = append(times, milli(last.Processor))
 	}
 	return last, times
+}
+
+// sideBySide returns the time of the first team's cycle in each round, and how many times as long the second team takes. Their cycles
+// alternate, so that a busy machine slows both.
+func sideBySide(teams [2]*team.Team, rounds int) (first, ratios []float64) {
+	const cyclesPerRound = 5
+	for range rounds {
+		var sums [2]time.Duration
+		for k := range 2 * cyclesPerRound {
+			runtime.GC() // One team must not pay for the garbage of the other.
+			sums[k%2] += teams[k%2].Measure().Processor
+		}
+		first, ratios = append(first, milli(sums[0])/cyclesPerRound), append(ratios, float64(sums[1])/float64(sums[0]))
+	}
+	return first, ratios
 }
 
 func perJob(name, unit string, count int64, jobs int, limit int64) measure {

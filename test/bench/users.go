@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"runtime"
-	"time"
 
 	"github.com/capmgr/capmgr/test/bench/team"
 )
@@ -12,9 +10,9 @@ import (
 // maxCostOfTurns limits how long a cycle with the labels of users takes, relative to one without them.
 const maxCostOfTurns = 1.2
 
-// costOfTurns compares two teams whose jobs differ only in their user labels. Their cycles alternate, so that a busy machine slows both.
+// costOfTurns compares two teams whose jobs differ only in their user labels.
 func costOfTurns(_ context.Context, b *bench) (out []measure, _ error) {
-	const gpus, jobs, users, cyclesPerRound = 100, 1000, 50, 5
+	const gpus, jobs, users = 100, 1000, 50
 	for _, c := range []struct {
 		obstacle string
 		isSweep  bool
@@ -34,15 +32,7 @@ func costOfTurns(_ context.Context, b *bench) (out []measure, _ error) {
 				return nil, fmt.Errorf("%s: %w", name, err)
 			}
 		}
-		var without, ratios []float64
-		for range b.rounds {
-			var sums [2]time.Duration
-			for k := range 2 * cyclesPerRound {
-				runtime.GC() // One team must not pay for the garbage of the other.
-				sums[k%2] += teams[k%2].Measure().Processor
-			}
-			without, ratios = append(without, milli(sums[0])/cyclesPerRound), append(ratios, float64(sums[1])/float64(sums[0]))
-		}
+		without, ratios := sideBySide(teams, b.rounds)
 		out = append(out, over(name+": without labels", "CPU ms", 0, without), over(name+": with labels", "times", maxCostOfTurns, ratios))
 	}
 	return out, nil

@@ -55,6 +55,8 @@ type Backlog struct {
 	Users int
 	// IsSweep is true if the jobs are equal, and arrive in one queue within a few minutes.
 	IsSweep bool
+	// NamesModels is true if all queues have quotas for the three GPU models, and limits for two of them.
+	NamesModels bool
 }
 
 // submitTo submits the kth job of a backlog.
@@ -76,7 +78,7 @@ const firstJobs = 10
 // jobs were submitted.
 func Waiting(gpus int, b Backlog, o Obstacle) (t *Team, idle Cycle, err error) {
 	jobs := b.Jobs
-	if t, err = newWithUsers(gpus, b.Users); err != nil {
+	if t, err = newFor(gpus, b); err != nil {
 		return nil, idle, err
 	}
 	if err := t.run(5 * time.Minute); err != nil {

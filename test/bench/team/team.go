@@ -60,17 +60,18 @@ type Cycle struct {
 }
 
 // New returns a team whose queues may have some GPUs together. It has no GPU nodes yet, and has just submitted jobs for all of these GPUs.
-func New(gpus int) (*Team, error) { return newWithUsers(gpus, 0) }
+func New(gpus int) (*Team, error) { return newFor(gpus, Backlog{}) }
 
-func newWithUsers(gpus, users int) (*Team, error) {
+// newFor returns a team with the users and the queues for a backlog.
+func newFor(gpus int, b Backlog) (*Team, error) {
 	t := &Team{gpus: gpus, queues: max(4, gpus/50), random: rand.New(rand.NewPCG(1, 1)), bootTime: 2 * time.Minute} //nolint:gosec // repeatable
-	t.users, t.randomUser = users, rand.New(rand.NewPCG(2, 2))                                                      //nolint:gosec // repeatable
+	t.users, t.randomUser = b.Users, rand.New(rand.NewPCG(2, 2))                                                    //nolint:gosec // repeatable
 	if err := t.newWorld(); err != nil {
 		return nil, fmt.Errorf("set up the example team: %w", err)
 	}
 	t.clock = &simulate.Clock{World: t.world, BootTime: func(*simulate.Group, *simulate.Instance) time.Duration { return t.bootTime }}
 	for queue := range t.queues {
-		t.addQueue(queue)
+		t.addQueue(queue, b.NamesModels)
 		for left := t.share(); left > 0; {
 			used, err := t.submit(queue)
 			if err != nil {
@@ -167,11 +168,16 @@ func describeNodes(g *simulate.Group) {
 }
 
 // addQueue creates a Queue that has a quota only for GPUs.
-func (t *Team) addQueue(queue int) {
+func (t *Team) addQueue(queue int, namesModels bool) {
 	free := queuev2.QueueResource{Quota: unlimited, Limit: unlimited, OverQuotaWeight: 1}
 	gpu := queuev2.QueueResource{Quota: float64(t.share()), Limit: unlimited, OverQuotaWeight: 1}
+	metadata := metav1.ObjectMeta{Name: queueName(queue)}
+	if namesModels {
+		const format = "{T4: {quota: %[1]d}, A10G: {quota: %[1]d, limit: %[2]d}, L4: {quota: %[1]d, limit: %[2]d}}"
+		metav1.SetMetaDataAnnotation(&metadata, v1alpha1.GPUModelsAnnotation, fmt.Sprintf(format, t.share()/3, t.share()))
+	}
 	t.world.PutQueue(&queuev2.Queue{
-		ObjectMeta: metav1.ObjectMeta{Name: queueName(queue)},
+		ObjectMeta: metadata,
 		Spec:       queuev2.QueueSpec{Resources: &queuev2.QueueResources{GPU: gpu, CPU: free, Memory: free}},
 	})
 }
