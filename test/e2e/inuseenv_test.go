@@ -43,12 +43,7 @@ type usedCluster struct {
 
 func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	t.Helper()
-	_, share := outputDirs(t)
-	isReal, crds := hasRealKarpenter(), []string{"../fakes/fakekarpenter/crds.yaml"}
-	if isReal {
-		crds = []string{filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")}
-	}
-	s, chart := newEnvWithoutCapmgr(t, crds)
+	s, chart := newEnvWithoutCapmgr(t, karpenterCRDs(t))
 	c := &usedCluster{testEnv: s, chart: chart, hasCapmgr: hasCapmgr, home: t.TempDir(), history: watchCluster(t, s), want: map[string]podCount{}}
 	failOn(t, os.Symlink(filepath.Join(s.Root, "deploy"), filepath.Join(c.home, "deploy")))
 	failOn(t, s.AddNode(t.Context(), "system", "950m", "8Gi", 0))
@@ -57,7 +52,7 @@ func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	c.setBootTime(t, shortBootTime)
 	c.addNodePool(t, "cpu", "m5.xlarge", "")
 	c.addNodePool(t, "gpu", "g5.xlarge", "{key: nvidia.com/gpu, effect: NoSchedule}")
-	if isReal {
+	if hasRealKarpenter() {
 		c.setModelPool(t, "first", dearType)
 		(&autoscalerEnv{testEnv: s}).startKarpenter(t, "testdata/inuse")
 		return c
@@ -66,6 +61,16 @@ func newUsedCluster(t *testing.T, hasCapmgr bool) *usedCluster {
 	failOn(t, err)
 	runController(t, fake.Run)
 	return c
+}
+
+// karpenterCRDs returns the CRDs of the real or the fake Karpenter.
+func karpenterCRDs(t *testing.T) []string {
+	t.Helper()
+	_, share := outputDirs(t)
+	if hasRealKarpenter() {
+		return []string{filepath.Join(share, "karpenter", "crds"), filepath.Join(share, "karpenter", "crds-kwok")}
+	}
+	return []string{"../fakes/fakekarpenter/crds.yaml"}
 }
 
 // newEnvWithoutCapmgr starts a cluster with kube-scheduler and KubeRay, in which Helm can install a working capmgr.
