@@ -44,7 +44,8 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		}
 		team, wouldBorrow := w.Tree.Of(v.Gang.Queue), !w.IsGuaranteed(own.Parent)
 		_, other := queue.Branches(w.Queue, team)
-		r.isOwed = r.isOwed || s.isOwedBy(w, v.Gang.Queue)
+		mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
+		r.isOwed = r.isOwed || (s.isOwedBy(w, v.Gang.Queue) && !mayGetOther)
 		r.teamOwns = r.teamOwns || !s.borrowsModel(team)
 		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsModel(team) || !s.borrowsModel(other) || team.HasInvalidModels()))
 	}

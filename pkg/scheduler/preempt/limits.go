@@ -37,6 +37,8 @@ func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 	helps := func(v *Victim) bool {
 		return s.makesRoomIn(exceeded, v) && !slices.ContainsFunc(s.passedOver, v.isSame)
 	}
+	s.needsOnlyTotal = exceeded.Model == ""
+	defer func() { s.needsOnlyTotal = false }()
 	for range s.rounds {
 		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
 			accept := func(v *Victim) bool { return helps(v) && s.mayEvict(v, contested) }

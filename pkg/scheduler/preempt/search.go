@@ -113,6 +113,9 @@ type search struct {
 	growing    []string    // These queues have a victim that was passed over, because the decision starts more of its pods.
 	conflicts  bool        // Victims were evicted for something that the model does not count.
 
+	// needsOnlyTotal is true while victims are chosen for a limit on all GPUs. The preemptor need not get their model.
+	needsOnlyTotal bool
+
 	fullQueue *queue.Queue // The preemptor exceeded the limit of this queue when the search began. It may be nil.
 
 	takesLargeFirst     bool // See findVictims.
