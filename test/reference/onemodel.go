@@ -3,6 +3,7 @@ package reference
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/capmgr/capmgr/pkg/simulate"
 )
@@ -49,7 +50,7 @@ func (d *decision) checkOneModel(g *gang) {
 	for _, r := range g.roles {
 		staying := without(r.running, d.leaving)
 		after := slices.Concat(staying, ofRoles(bound.asRunning(), []*role{r}))
-		if len(staying) > 0 && d.history.hadOneModel[r.key()] && g.needsEveryWorker() && !r.hasOneModel(after) {
+		if len(staying) > 0 && d.history.hadOneModel[r.key()] && g.needsEveryWorker() && !r.hasOneModel(after) && !d.mayMixInTheEnd(g, bound) {
 			d.violated(Permitted, "the replacement of a lost worker has another model", "%s beside %s", bound, podNames(staying))
 		}
 		if models := modelsOf(after); len(staying) == 0 || len(after) >= r.minimum {
@@ -60,6 +61,14 @@ func (d *decision) checkOneModel(g *gang) {
 	if !g.isService() && isFreeToChoose && g.mixesModels(bound, nil) {
 		d.checkHadToMix(g, bound)
 	}
+}
+
+// mayMixInTheEnd reports whether a gang that a restart may fail has waited half an hour for its replacements.
+func (d *decision) mayMixInTheEnd(g *gang, bound placement) bool {
+	hasWaited := func(a assignment) bool {
+		return a.pod.object != nil && d.world.Now.Sub(a.pod.object.CreationTimestamp.Time) >= 30*time.Minute
+	}
+	return (!strings.HasPrefix(g.kind, "Ray") || !g.comesBack()) && slices.ContainsFunc(bound, hasWaited)
 }
 
 // checkHadToMix reports a violation if a new gang could have one model for each role, on free or on new nodes.

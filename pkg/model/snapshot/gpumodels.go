@@ -65,7 +65,9 @@ func (grp *Subgroup) wholeMinimum() int {
 // other pods are enough for the minimum, if the subgroup has several models already, or if the program survives the loss of a worker. If no
 // pod stays, the subgroup may also change to another model as a whole.
 func (g *Gang) KeptModel(grp *Subgroup, placing []*Pod) (model string, someStay bool) {
-	if !g.WantsOneModel(grp) || g.StaysUp || g.survivesLossOfWorker() {
+	// A gang that cannot restart on another model would otherwise wait for ever.
+	hasWaitedInVain := !g.BelowMinimumSince.IsZero() && !g.Place.IsHeld && !g.ComesBack()
+	if !g.WantsOneModel(grp) || g.StaysUp || g.survivesLossOfWorker() || hasWaitedInVain {
 		return "", false
 	}
 	staying := 0
