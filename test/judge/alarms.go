@@ -15,9 +15,16 @@ import (
 func (j *Guarantees) hasCause(h Headline) bool {
 	names := func(name string) bool { return strings.Contains(h.Text, name) }
 	return j.health.hasSlip || !j.now.Now.After(j.health.attemptFailedAt.Add(afterglow)) || j.lacksAccountQuota(h) ||
+		slices.ContainsFunc(j.now.Groups, func(g Group) bool { return names("reserved GPUs of "+g.Name) && j.now.hasUnusedReservation(g) }) ||
 		slices.ContainsFunc(j.workloads, func(w *workload) bool { return names(w.GetName()) && j.needsAttention(w) }) ||
 		slices.ContainsFunc(j.now.machines, func(m *machine) bool { return j.now.isReportable(m, h) }) ||
 		slices.ContainsFunc(j.now.Queues, func(q *queuev2.Queue) bool { return names(q.Name) && j.mayExceedLimit(q) })
+}
+
+// hasUnusedReservation reports whether a reservation has room for a whole node.
+func (v *view) hasUnusedReservation(g Group) bool {
+	used := only(v.machines, func(m *machine) bool { return m.group.Name == g.Name && slices.ContainsFunc(m.pods, holdsGPUs) })
+	return g.HasReservations && len(used) < g.Max
 }
 
 // lacksAccountQuota reports whether a headline about the account's quota is still true. The pauses between refused launches grow beyond the

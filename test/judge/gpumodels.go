@@ -180,6 +180,9 @@ func (v *view) isModelBorrower(w *workload, pods, earlier []*pod, rival *queuev2
 // checkModelTaker objects if nothing but a borrower of a model has started on GPUs that a victim had within its quota for that model.
 func (j *Guarantees) checkModelTaker(s *stop) {
 	w := s.victim
+	if w.Object == nil {
+		return
+	}
 	takers := only(s.preemptors, func(taker *workload) bool { return len(s.started[taker]) > 0 })
 	if len(takers) != 1 || takers[0].queue == w.queue || s.before.queues[w.queue] == nil || j.wasUnlucky(s) || j.isIdle(w) || s.isBack() {
 		return
