@@ -182,7 +182,7 @@ type rights struct {
 }
 
 // mayTakeGPUs reports whether some model of a victim may be taken, after some other pods are gone. A gang that would borrow a divided model
-// is no owner there, so only its fair share gives it a right, and only against another borrower.
+// has the rights of its totals only against another borrower.
 func (d *decision) mayTakeGPUs(e eviction, r rights, gone []*pod) bool {
 	mine, theirs := d.branches(e.beneficiary, e.gang)
 	if (r.forQuota || r.forShare) && d.mayShareLimit(e.beneficiary, mine) {
@@ -193,7 +193,7 @@ func (d *decision) mayTakeGPUs(e eviction, r rights, gone []*pod) bool {
 		if d.haveModelQuota(mine, model, e.beneficiary.leastOf(model), without(d.running, slices.Concat(d.leaving, d.spared()))) {
 			return r.forQuota || r.forShare || (r.withinQuota && isBorrowed)
 		}
-		return r.forShare && isBorrowed
+		return (r.forQuota || r.forShare) && isBorrowed
 	})
 }
 
