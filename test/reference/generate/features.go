@@ -57,6 +57,7 @@ var features = []feature{
 	onQueue("reserve-after", reserveAfter),
 	onCluster("queue-hierarchy", queueHierarchy),
 	onQueue("minimum-runtime", minimumRuntime),
+	onCluster("gpu-models", gpuModels),
 
 	// Node groups.
 	onGroup("group-in-two-zones", groupInTwoZones),

@@ -29,9 +29,15 @@ var (
 	renewal = theme{(*Cluster).drawRenewal, map[Feature]float64{
 		"drift": 0.7, "cloud-refusal": 0.4, "ray-service": 0.6, "checkpoints": 0.5, "elastic-group": 0.3, "rollout": 0.2, "hung-node": 0.2,
 	}}
+	modelRivals = theme{(*Cluster).drawModelRivals, map[Feature]float64{
+		"gpu-models": 1, "lost-node": 0.5, "queue-hierarchy": 0.3, "elastic-group": 0.3,
+	}}
 )
 
 func drawTheme(d dice) theme {
+	if d.about("models").chance(0.06) {
+		return modelRivals
+	}
 	if d.about("renewal").chance(0.08) {
 		return renewal
 	}
