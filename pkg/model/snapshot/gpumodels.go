@@ -67,7 +67,9 @@ func (grp *Subgroup) wholeMinimum() int {
 func (g *Gang) KeptModel(grp *Subgroup, placing []*Pod) (model string, someStay bool) {
 	// A gang that cannot restart on another model would otherwise wait for ever.
 	hasWaitedInVain := !g.BelowMinimumSince.IsZero() && !g.Place.IsHeld && !g.ComesBack()
-	if !g.WantsOneModel(grp) || g.StaysUp || g.survivesLossOfWorker() || hasWaitedInVain {
+	// A gang that starts in stages follows its plan, which may have had to mix.
+	isStarting := !g.BelowMinimumSince.IsZero() && !g.WasComplete && !g.Adopted
+	if !g.WantsOneModel(grp) || g.StaysUp || g.survivesLossOfWorker() || hasWaitedInVain || isStarting {
 		return "", false
 	}
 	staying := 0
