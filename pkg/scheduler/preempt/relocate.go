@@ -27,7 +27,7 @@ func (s *search) mayRelocate(v *Victim) bool {
 		return false
 	}
 	canMove := !staysInPlace(v) && len(v.Pods) <= maxRelocated && v.Gang.GetsNewPods() && s.comesBack(v)
-	if !canMove || !s.ranFor(v, max(minAge, own.MinRuntime)) {
+	if !canMove || !s.ranFor(v, max(minAge, own.MinRuntime)) || s.modelRightsOver(v).isProtected {
 		return false
 	}
 	return s.own.Guarantees(s.Request, nil) || s.exceeds(own, v.Request, own.Quota)
