@@ -118,3 +118,9 @@ func TestHistoriesRepeat(t *testing.T) {
 		})
 	}
 }
+
+// A preemption takes workers of a minimum while the group has pending ones. The executor would refuse to do that with a resize.
+func TestMinimumIsTakenBesidePendingWorkers(t *testing.T) {
+	makeCheckers(t)
+	history{"aws", 205, drawEveryday}.play(t)
+}

@@ -44,12 +44,16 @@ type removal struct {
 }
 
 // removals returns, for each worker group, the evicted pods that can be removed by resizing the group. Workers that move are not among
-// them, because their group keeps its size, and only an eviction keeps their new places.
+// them, because their group keeps its size, and only an eviction keeps their new places. Neither are those without which the
+// group would have fewer running workers than its minimum.
 func (gr *grants) removals() map[workerGroup]*removal {
 	removals := map[workerGroup]*removal{}
 	for _, e := range gr.Evictions() {
 		g := e.Gang
 		if e.Whole || e.Relocates || g.Ray.ReplicasOwner != snapshot.ReplicasOwnerCapmgr || gr.Now.Before(g.Ray.FieldConflictUntil) {
+			continue
+		}
+		if e.OfMinimum && !leavesMinimum(e, removals) {
 			continue
 		}
 		for _, p := range e.Pods {
@@ -70,6 +74,18 @@ func (gr *grants) removals() map[workerGroup]*removal {
 		}
 	}
 	return removals
+}
+
+// leavesMinimum reports whether the groups of a victim keep their minimum of running workers without it, and without some other removals.
+func leavesMinimum(e facts.Eviction, removals map[workerGroup]*removal) bool {
+	left := map[string]int{}
+	for _, p := range e.Gang.Running {
+		r := removals[workerGroup{e.Gang.ID, p.Group}]
+		if !slices.Contains(e.Pods, p) && (r == nil || !slices.Contains(r.pods, p.UID)) {
+			left[p.Group]++
+		}
+	}
+	return !slices.ContainsFunc(e.Pods, func(p *snapshot.Pod) bool { return left[p.Group] < e.Gang.Group(p.Group).Min })
 }
 
 // resizeSteps returns the steps that change worker groups, and the UIDs of the pods that these steps remove.
