@@ -55,7 +55,7 @@ func TestStatusShowsBudgetsAndRunningWorkloads(t *testing.T) {
 	if out := prints(t, "status --playground", "SPENT", "BUDGET"); !budget.MatchString(out) || strings.Contains(out, "RUNNING") {
 		t.Errorf("got\n%s", out)
 	}
-	train := regexp.MustCompile(`\nraycluster/default/train +research +8 +\$11.34 `)
+	train := regexp.MustCompile(`\nraycluster/default/train +research +8 +A10G +\$11.34 `)
 	if out := prints(t, "status --playground --all"); !train.MatchString(out) {
 		t.Errorf("got\n%s", out)
 	}
