@@ -97,6 +97,11 @@ func TestGeneratedClusters(t *testing.T) {
 			t.Error("too many searches in these small clusters run out of budget")
 		}
 	})
+	rare, err := txtar.ParseFile("statuses/cluster-has-its-most-nodes.txtar")
+	if err != nil {
+		t.Fatal(err)
+	}
+	runScenario(t, rare)
 	for _, seed := range generatedSeeds(t) {
 		t.Run(strconv.FormatUint(seed, 10), func(t *testing.T) {
 			t.Parallel()
