@@ -39,11 +39,7 @@ func explainNodeGroupOf(cmd *cobra.Command, name string) error {
 func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	g := s.NodeGroup(name)
 	if g == nil {
-		var names []string
-		for _, g := range s.NodeGroups {
-			names = append(names, g.Name)
-		}
-		return fmt.Errorf("node group %q is not configured; there is %s", name, strings.Join(names, ", "))
+		return unknownNodeGroup(s, name)
 	}
 	line := func(what, format string, args ...any) {
 		fmt.Fprintf(out, "  %-10s %s.\n", what, fmt.Sprintf(format, args...))
@@ -108,6 +104,14 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 		fmt.Fprintf(out, "\n%s\n", t.Render())
 	}
 	return nil
+}
+
+func unknownNodeGroup(s *snapshot.Snapshot, name string) error {
+	var names []string
+	for _, g := range s.NodeGroups {
+		names = append(names, g.Name)
+	}
+	return fmt.Errorf("node group %q is not configured; there is %s", name, strings.Join(names, ", "))
 }
 
 // keepersOf returns the settings that may keep idle nodes of a group from being terminated.
