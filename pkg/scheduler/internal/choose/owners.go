@@ -51,14 +51,15 @@ func (ch *Chooser) addQuotaHolds(borrower *queue.Item) {
 			}
 		}
 	}
-	owners := ch.findOwners(ch.firstWaiting, func(item *queue.Item) bool {
+	owners := ch.findOwners(ch.firstWaitingOrGrowing, func(item *queue.Item) bool {
 		// A reservation is meant to go before the turns.
-		isPassed := ch.Outcome(item.Gang).Result.Reason == "" && !borrower.Gang.HasReservation && len(ch.Plan.Reservations) == 0
-		return isPassed || len(ch.Preemption.ProtectionEnds(item.Gang)) > 0
+		isPassed := ch.awaitsTurn(item) && !borrower.Gang.HasReservation && len(ch.Plan.Reservations) == 0
+		return isPassed || (item.Unit == nil && len(ch.Preemption.ProtectionEnds(item.Gang)) > 0)
 	})
 	for k, o := range owners.all {
 		yieldsTo := func(item *queue.Item) bool {
-			return !ch.awaitsProtections(o.Gang) || ch.Preemption.IsTrial() || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
+			waits := ch.awaitsTurn(o.Item) || (o.Unit == nil && ch.awaitsProtections(o.Gang))
+			return !waits || ch.Preemption.IsTrial() || !ch.borrowsFrom(item, o.Item) || ch.leavesInTime(item, o)
 		}
 		isTakenBy := func(found *facts.Result) bool { return !replacesOwnWork(found) && owners.harmedBy(found)[k] }
 		ch.Holds.all = append(ch.Holds.all, hold{o.Gang, limits.PlaceHolds, yieldsTo, isTakenBy, facts.ReservedQuota})
@@ -77,10 +78,19 @@ func replacesOwnWork(found *facts.Result) bool {
 	return freed >= found.Item.Request.MilliGPU
 }
 
-// awaitsProtections reports whether the turn of an owner is still to come, or has met no obstacle but one that ends with time.
+// awaitsTurn reports whether the turn of an item is still to come.
+func (ch *Chooser) awaitsTurn(item *queue.Item) bool {
+	o := ch.Outcomes[item.Gang]
+	if item.Unit == nil {
+		return o == nil || o.Result.Reason == ""
+	}
+	return o == nil || (o.Next == nil && o.Units == 0)
+}
+
+// awaitsProtections reports whether the turn of an owner has met no obstacle but one that ends with time.
 func (ch *Chooser) awaitsProtections(g *gang.Info) bool {
 	r, isDelayed := ch.Outcome(g).Result, ch.Now.Before(g.WaitingSince().Add(g.PreemptionDelay))
-	return !r.Holds && (r.Reason == "" || r.Protected != nil || isDelayed)
+	return !r.Holds && (r.Protected != nil || isDelayed)
 }
 
 // HarmsOwner reports whether a gang would harm an owner by starting on the nodes that it has bought. The owner may have arrived while they
