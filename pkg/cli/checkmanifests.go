@@ -112,7 +112,7 @@ func checkObject(u *unstructured.Unstructured, scheme *runtime.Scheme) (warnings
 	if err != nil {
 		return nil, err
 	}
-	for _, unknown := range unknownFields { // This is no error, because the cluster may have a newer version of KubeRay.
+	for _, unknown := range unknownFields { // These are only warnings, because the cluster may have a newer KubeRay.
 		warnings = append(warnings, fmt.Sprintf("%v: capmgr ignores it, so check its spelling", unknown))
 	}
 	q, isQueue := o.(*queuev2.Queue)

@@ -50,7 +50,7 @@ type podKind struct {
 	request snapshot.Resources
 }
 
-// ModelsFor returns those of GPUModels on which a pod of a gang could run. The caller must not modify the result.
+// ModelsFor returns the GPU models on which a pod of a gang could run. The caller must not modify the result.
 func (m *Model) ModelsFor(g *snapshot.Gang, p *snapshot.Pod) []string {
 	if p.Node == "" && g.HasRunningPods() {
 		if kept, someStay := g.KeptModel(g.Group(p.Group), nil); someStay {

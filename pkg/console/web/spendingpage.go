@@ -181,7 +181,7 @@ func (v spendingView) summary() element {
 	return summary
 }
 
-// budgetRemarks says which budgets are exceeded, and that those of a past month are not known.
+// budgetRemarks says which budgets are exceeded, and that the budgets of a past month are unknown.
 func (v spendingView) budgetRemarks() g.Node {
 	var over []string
 	if exceedsBudget(v.Total) {

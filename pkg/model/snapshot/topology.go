@@ -20,7 +20,7 @@ type TopologyConstraint struct {
 
 	// OnlyGPUPods is true for a constraint outside of the tree, which covers the pods of the gang that request GPUs.
 	OnlyGPUPods bool
-	// IsOneModel is true if it keeps those of its Subgroup on one GPU model.
+	// IsOneModel is true if the constraint keeps the GPU pods of its Subgroup on one GPU model.
 	IsOneModel bool
 }
 

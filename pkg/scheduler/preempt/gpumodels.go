@@ -9,7 +9,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/quota"
 )
 
-// The quotas for a divided GPU model add one right and one protection to those of the total. An owner may reclaim the model from any queue
+// The quotas for a divided GPU model add one right and one protection to the total quota. An owner may reclaim the model from any queue
 // that borrows it, and a borrower never takes it from a queue that does not.
 
 // modelRights describes the divided models that a victim has and the preemptor wants. It is zero if there are none.

@@ -8,7 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
-// A GPU model is one more resource of the queues. It gets a tree of its own, in which the GPUs are those of that model and all else is
+// A GPU model is one more resource of the queues. It gets a tree of its own, in which only GPUs of that model count and all else is
 // unlimited, so the rules for quotas and limits apply to it as they are. Such a tree has neither fair shares nor waiting gangs.
 
 // addModels adds a tree for each model that any queue names.

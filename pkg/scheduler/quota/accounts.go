@@ -1,5 +1,5 @@
-// Package quota applies the quotas and limits of queues to pods. Their total request is known from the beginning, but the model of their
-// GPUs is that of their nodes. A pod therefore counts for a model as soon as it has a place, and until then it needs room in one of the
+// Package quota applies the quotas and limits of queues to pods. The total request of a pod is known from the beginning, but its GPU
+// model depends on its node. A pod therefore counts for a model as soon as it has a place. Until then, it needs room in one of the
 // models that it accepts.
 package quota
 

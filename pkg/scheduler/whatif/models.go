@@ -46,7 +46,7 @@ func ModelsOf(s *snapshot.Snapshot) *Models {
 	return m
 }
 
-// AcceptedBy returns those of Names on which a pod could run. The caller must not modify the result.
+// AcceptedBy returns the GPU models on which a pod could run. The caller must not modify the result.
 func (m *Models) AcceptedBy(p *snapshot.Pod) []string {
 	kind := podKind{p.Class, p.Request}
 	accepted, isKnown := m.accepted[kind]
