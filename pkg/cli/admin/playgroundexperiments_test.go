@@ -62,7 +62,7 @@ var stories = map[string]func(p testPlayground, page string){
 		p.lacks("/ui/", "still holds")
 		p.pass(2 * time.Minute)
 		p.shows(page, "Finished", "idle, to be terminated at")
-		p.pass(6 * time.Minute)                                                                                                                      // At the default speed, 40 seconds have passed.
+		p.pass(6 * time.Minute) // At the default speed, 40 seconds have passed.
 		p.shows(page, "Terminated", "Total cost $0.84", "booting nodes")
 		p.lacks(page, "Idle")
 	},
