@@ -105,10 +105,12 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 	if len(s.requests) == 0 && j.mayStart(s) {
 		return true
 	}
-	with, without := j.charges(l.queue, []*step{s}, nil), j.charges(l.queue, nil, nil)
-	if l.sum(with) <= l.sum(without)+rounding {
+	// The pods that other queues have started at the same time may have come before the step, or after it.
+	newOfOthers := only(j.now.pods, func(p *pod) bool { return p.isNew && !j.now.isIn(p.queue, l.queue) })
+	if j.addsNothing(l, s, nil) || j.addsNothing(l, s, newOfOthers) {
 		return true
 	}
+	with, without := j.charges(l.queue, []*step{s}, nil), j.charges(l.queue, nil, nil)
 	for _, r := range j.now.requests {
 		isUnused := !slices.ContainsFunc(r.machines, func(m *machine) bool { return len(m.pods) > 0 })
 		if r.workload == s.workload && !r.isNew && isUnused && len(s.requests) > 0 {
@@ -118,6 +120,11 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 	credit := j.credit(l.queue, s)
 	addsNoMore := func(m measure) bool { return m.sum(credit) > 0 && m.sum(with)-m.sum(without) <= m.sum(credit)+rounding }
 	return addsNoMore(l.measure) || j.restoresLoss(s) && addsNoMore(dollars) || j.helpsRunningGPUs(s)
+}
+
+// addsNothing reports whether a queue pays no more with a step than without it, if some pods are left out.
+func (j *Limits) addsNothing(l limit, s *step, leftOut []*pod) bool {
+	return l.sum(j.charges(l.queue, []*step{s}, leftOut)) <= l.sum(j.charges(l.queue, nil, leftOut))+rounding
 }
 
 // mayStart reports whether pods use only nodes that are paid for anyway, or whether capmgr has bought nodes or stopped victims for them.
