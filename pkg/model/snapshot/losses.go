@@ -99,6 +99,11 @@ func (l Loss) Has(uid string) bool {
 // Untaken returns the loss of the pods whose room has not gone to other work.
 func (l Loss) Untaken() Loss { return l.Only(func(p LostPod) bool { return !p.IsTaken }) }
 
+// IsPartlyTaken reports whether the room of any pod has gone to other work.
+func (l Loss) IsPartlyTaken() bool {
+	return slices.ContainsFunc(l.Pods, func(p LostPod) bool { return p.IsTaken })
+}
+
 // Kept returns the loss of the pods that keep their place.
 func (l Loss) Kept() Loss { return l.Only(func(p LostPod) bool { return p.KeepsPlace }) }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // A lost pod has a credit, with which its successor may return above a limit. The credit ends when other work uses the pod's room, or the
@@ -19,7 +20,8 @@ func (pr *Promises) endCredits(found *facts.Result) {
 	}
 	item, g := found.Item, found.Item.Gang
 	isNewWork := pr.isNewWork(item)
-	if hasOwnRoom := g.RestartOf != nil || len(pr.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0; hasOwnRoom && !isNewWork {
+	hasCredit := len(pr.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0 && !pr.needsTakenRoom(item)
+	if hasOwnRoom := g.RestartOf != nil || hasCredit; hasOwnRoom && !isNewWork {
 		return
 	}
 	var earlier []snapshot.Loss
@@ -33,6 +35,12 @@ func (pr *Promises) endCredits(found *facts.Result) {
 			earlier = append(earlier, pr.takeRoom(l, isCrowdedOut))
 		}
 	}
+}
+
+// needsTakenRoom reports whether other work has got some of the room to which an item would return.
+func (pr *Promises) needsTakenRoom(item *queue.Item) bool {
+	loss := pr.Snapshot.Losses[item.Gang.ReplacedBy()]
+	return loss.IsPartlyTaken() && !item.Request.FitsIn(loss.Untaken().Request())
 }
 
 // unprotected returns the lost pods of a workload that have a credit, but do not count at the moment.

@@ -97,14 +97,18 @@ func (pr *Promises) setStopped(g *gang.Info, isStopped bool) {
 
 // Swap takes the promises out of the accounts that are not in an item's way. These are the promises of its own workload. If the item is
 // a successor too, or is already under way, they include the lost pods of others, which would block it below a limit that has been lowered.
-// The caller has to charge the item, or to roll back.
+// An item whose own room has been taken does not pass those who still have theirs. The caller has to charge the item, or to roll back.
 func (pr *Promises) Swap(item *queue.Item) {
 	pr.Lift(item)
 	if len(pr.lost) == 0 {
 		return
 	}
 	passesOthers := pr.rules.Accounts.IsExempt(item.Gang, item.Unit, limits.LostPods)
-	pr.liftLost(func(l *lostPods) bool { return passesOthers || l.Workload == item.Gang.ReplacedBy() })
+	needsTakenRoom := pr.needsTakenRoom(item)
+	pr.liftLost(func(l *lostPods) bool {
+		hasBetterRight := needsTakenRoom && !l.open.IsPartlyTaken()
+		return l.Workload == item.Gang.ReplacedBy() || (passesOthers && !hasBetterRight)
+	})
 }
 
 // isNewWork reports whether nothing has been promised to an item.
