@@ -41,6 +41,7 @@ func TestChartRefusesLeftOutSettings(t *testing.T) {
 		"both":                   {want: []string{webhook, queue}},
 		"webhook":                {settings: "defaultQueue: default", want: []string{webhook}},
 		"default queue":          {settings: "webhook: {}", want: []string{queue}},
+		"quoted key":             {settings: "defaultQueue: default\n\"webhook\":", want: []string{webhook}},
 		"keys without values":    {settings: "webhook: # port: 1\ndefaultQueue:", want: []string{webhook, queue}},
 		"turned off":             {settings: turnedOff},
 		"turned off by values":   {set: "configOverrides.webhook=null,configOverrides.defaultQueue="},

@@ -8,7 +8,7 @@ queues. The chart therefore turns these settings off only for an explicit value.
 {{- $config := include "capmgr.config" . | fromYaml }}
 {{- $leftOut := list }}
 {{- /* A key without a value is null too, but is usually what remains when the fields below it are deleted. */}}
-{{- $isBare := and (regexMatch `(?m)^webhook:\s*(#.*)?$` .Values.config) (not (hasKey (.Values.configOverrides | default dict) "webhook")) }}
+{{- $isBare := and (regexMatch `(?m)^["']?webhook["']?\s*:\s*(#.*)?$` .Values.config) (not (hasKey (.Values.configOverrides | default dict) "webhook")) }}
 {{- if or (not (hasKey $config "webhook")) (and $isBare (kindIs "invalid" $config.webhook)) }}{{ $leftOut = append $leftOut "webhook" }}{{ end }}
 {{- if kindIs "invalid" $config.defaultQueue }}{{ $leftOut = append $leftOut "defaultQueue" }}{{ end }}
 {{- toJson (ternary list $leftOut .Values.observeOnly) }}

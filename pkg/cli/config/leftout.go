@@ -7,7 +7,7 @@ import (
 )
 
 // bareWebhook matches a key without a value. That is null too, but is usually what remains when the fields below it are deleted.
-var bareWebhook = regexp.MustCompile(`(?m)^webhook:\s*(#.*)?$`)
+var bareWebhook = regexp.MustCompile(`(?m)^["']?webhook["']?\s*:\s*(#.*)?$`)
 
 // LeftOut returns a warning for each setting that the chart wants to be turned on or off explicitly, as its template capmgr.leftOut does.
 // data is a valid configuration, or values of the chart. These are not errors, because observers and simulations need neither setting.

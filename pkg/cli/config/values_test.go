@@ -41,11 +41,15 @@ func TestValues(t *testing.T) {
 
 func TestLeftOutOfValues(t *testing.T) {
 	const bare = "config: '{apiVersion: config.capmgr.io/v1alpha1, kind: CapacityManagerConfiguration}'\n"
+	const header = "apiVersion: config.capmgr.io/v1alpha1\nkind: CapacityManagerConfiguration\n"
 	for text, want := range map[string]int{
 		"replicas: 1":              0,
 		bare:                       2,
 		bare + "observeOnly: true": 0,
 		bare + "configOverrides: {webhook: null, defaultQueue: ''}": 0,
+		header + "defaultQueue: default\nwebhook:":                  1,
+		header + "defaultQueue: default\n'webhook' :":               1,
+		header + "defaultQueue: default\nwebhook: null":             0,
 	} {
 		if got := config.LeftOut([]byte(text)); len(got) != want {
 			t.Errorf("%q: got %q, want %d warnings", text, got, want)
