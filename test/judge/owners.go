@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
@@ -86,11 +87,22 @@ func (j *Guarantees) borrowersFor(w *workload, needed float64) (victims []*pod) 
 
 // suits reports whether a node has enough GPUs for some pod of a workload, and the labels that its pods select.
 func (w *workload) suits(n *corev1.Node) bool {
-	selectsOthers := func(p *pod) bool {
-		return p.MilliGPU > 0 && !labels.SelectorFromSet(p.Spec.NodeSelector).Matches(labels.Set(n.Labels))
-	}
+	selectsOthers := func(selector labels.Set) bool { return !selector.AsSelector().Matches(labels.Set(n.Labels)) }
 	fits := func(gpus float64) bool { return gpus <= gpusOfNode(n) }
-	return slices.ContainsFunc(w.fullDemand(), fits) && !slices.ContainsFunc(w.pods, selectsOthers)
+	return slices.ContainsFunc(w.fullDemand(), fits) && !slices.ContainsFunc(w.selectors(), selectsOthers)
+}
+
+// selectors returns the node selectors of a workload's pods with GPUs. A suspended RayJob has them only in its templates.
+func (w *workload) selectors() (all []labels.Set) {
+	for _, p := range only(w.pods, func(p *pod) bool { return p.MilliGPU > 0 }) {
+		all = append(all, p.Spec.NodeSelector)
+	}
+	if job, isJob := w.Object.(*rayv1.RayJob); isJob && w.isRayJob() && len(all) == 0 {
+		for k := range job.Spec.RayClusterSpec.WorkerGroupSpecs {
+			all = append(all, job.Spec.RayClusterSpec.WorkerGroupSpecs[k].Template.Spec.NodeSelector)
+		}
+	}
+	return all
 }
 
 // gpusOfNoUseTo returns the GPUs that a queue uses on nodes that do not suit a workload.

@@ -120,11 +120,19 @@ func (s *stop) isPreemption() bool {
 	return len(started) > 0 && (hasUsedItsRoom || slices.ContainsFunc(started, s.isOnItsNodes))
 }
 
-// lackedRoomFor reports whether the limit of one of the victim's queues would have had no room for some pods if the victim had stayed.
+// lackedRoomFor reports whether the limit of one of the victim's queues would have had no room for some pods if the victim had stayed. Work that
+// has just lost its nodes keeps its room.
 func (s *stop) lackedRoomFor(pods []*pod) bool {
+	staying := slices.Clone(s.pods)
+	for _, other := range s.earlier {
+		if other.isForced {
+			staying = append(staying, other.pods...)
+		}
+	}
 	return slices.ContainsFunc(s.after.path(s.victim.queue), func(q *queuev2.Queue) bool {
-		added := total(only(pods, func(p *pod) bool { return s.after.isIn(p.queue, q.Name) }), gpusOf)
-		return added > 0 && s.after.workingIn(q.Name)+total(s.pods, gpusOf)+added > gpuLimitOf(q)
+		isIn := func(p *pod) bool { return s.after.isIn(p.queue, q.Name) }
+		added := total(only(pods, isIn), gpusOf)
+		return added > 0 && s.after.workingIn(q.Name)+total(only(staying, isIn), gpusOf)+added > gpuLimitOf(q)
 	})
 }
 
