@@ -44,9 +44,10 @@ func (m *Model) findGPUModels() {
 	clear(m.accepted)
 }
 
-// podKind is equal for the pods that suit the same nodes.
+// podKind is equal for the pods that may use the same nodes.
 type podKind struct {
 	class   string
+	queue   string
 	request snapshot.Resources
 }
 
@@ -57,13 +58,13 @@ func (m *Model) ModelsFor(g *snapshot.Gang, p *snapshot.Pod) []string {
 			return []string{kept}
 		}
 	}
-	kind := podKind{p.Class, p.Request}
+	kind := podKind{p.Class, g.Queue, p.Request}
 	accepted, isKnown := m.accepted[kind]
 	if isKnown {
 		return accepted
 	}
 	for _, n := range m.kinds {
-		if !slices.Contains(accepted, n.GPUModel) && m.Suits(p, n) {
+		if !slices.Contains(accepted, n.GPUModel) && m.MayEverUse(g, p, n) {
 			accepted = append(accepted, n.GPUModel)
 		}
 	}

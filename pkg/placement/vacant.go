@@ -17,6 +17,8 @@ type StartPolicy interface {
 	// MayAllow reports whether a number of pods like that of an arrival, which has no node, may be allowed on some vacancies together. It
 	// returns false only if Allows would refuse one of them in every placement.
 	MayAllow(a Arrival, vacancies Vacancies, pods int) bool
+	// Excludes reports whether the new work of a queue can never get a node, or others of its kind, however much other work ends.
+	Excludes(queue string, n *snapshot.Node) bool
 }
 
 // Arrival is a pod that would start on a node.
@@ -54,6 +56,17 @@ func (m *Model) asksPolicy(a Arrival) bool {
 
 // AllowsArrival reports whether the StartPolicy allows an arrival, or has no say about it.
 func (m *Model) AllowsArrival(a Arrival) bool { return !m.asksPolicy(a) || m.Starts.Allows(a) }
+
+// Restrict applies a policy to all further placements.
+func (m *Model) Restrict(starts StartPolicy) {
+	m.Starts = starts
+	clear(m.accepted)
+}
+
+// MayEverUse reports whether a pod of a gang could start on a node of this kind if the node were empty.
+func (m *Model) MayEverUse(g *snapshot.Gang, p *snapshot.Pod, n *snapshot.Node) bool {
+	return m.Suits(p, n) && (m.Starts == nil || !m.Starts.Excludes(g.Queue, n))
+}
 
 // StillAllows reports whether the StartPolicy allows the places that some pods have got, after other pods have come or gone.
 func (m *Model) StillAllows(g *gang.Info, pods []*snapshot.Pod) bool {

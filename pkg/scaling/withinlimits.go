@@ -9,7 +9,7 @@ import (
 // LimitStarts applies the scaling limits to all further placements.
 func (m *Market) LimitStarts(decision limits.Decision) *limits.Starts {
 	m.starts = limits.NewStarts(m.Limits, decision, m.cachedOnSale())
-	m.Nodes.Starts = m.starts
+	m.Nodes.Restrict(m.starts)
 	return m.starts
 }
 

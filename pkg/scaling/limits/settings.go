@@ -111,6 +111,19 @@ func MayBuyFrom(s *snapshot.Snapshot, queue, group string) bool {
 	return len(ListsExcluding(s, queue, group)) == 0
 }
 
+// KeepOff reports whether the settings of a queue keep its new work off all nodes of a group, which may be nil. The nodes that make up the
+// minimum size of a group are open to all, unless they are reserved.
+func KeepOff(settings []Settings, g *snapshot.NodeGroup) bool {
+	return g != nil && (g.Min == 0 || g.OnlyReserved()) && allowNoNode(settings, g.Name)
+}
+
+func allowNoNode(settings []Settings, group string) bool {
+	return slices.ContainsFunc(settings, func(l Settings) bool {
+		most, isLimited := l.MaxNodes[group]
+		return l.Excludes(group) || (isLimited && most == 0)
+	})
+}
+
 // PreemptionDelayOf returns the preemption delay of the first queue in a path that sets one, or else the default delay.
 func PreemptionDelayOf(s *snapshot.Snapshot, path []string) (delay time.Duration, isSet bool) {
 	hasDelay := func(l *snapshot.PurchaseLimits) bool { return l.PreemptionDelay > 0 || l.NoPreemptionDelay }

@@ -70,13 +70,12 @@ func (s *Starts) Allows(a placement.Arrival) bool {
 // IsClosed reports whether a node is reserved, and the settings of a queue allow it no node of that group. A reservation costs the same
 // whoever uses it, so no amount restricts it, but it is scarce.
 func (s *Starts) IsClosed(queue string, n *placement.Node) bool {
-	if s == nil || !n.IsReserved() {
-		return false
-	}
-	return slices.ContainsFunc(s.SettingsAlong(s.pathOf(queue)), func(l Settings) bool {
-		most, isLimited := l.MaxNodes[n.Group]
-		return l.Excludes(n.Group) || (isLimited && most == 0)
-	})
+	return s != nil && n.IsReserved() && allowNoNode(s.SettingsAlong(s.pathOf(queue)), n.Group)
+}
+
+// Excludes implements placement.StartPolicy.
+func (s *Starts) Excludes(queue string, n *snapshot.Node) bool {
+	return KeepOff(s.SettingsAlong(s.pathOf(queue)), s.snapshot.NodeGroup(n.Group))
 }
 
 // IsLimited implements placement.StartPolicy.

@@ -44,7 +44,7 @@ func (x *Explainer) fitEmptyNodes(r *facts.Result) bool {
 		if lacking == 0 {
 			break
 		}
-		if n.Usable && x.Nodes.Suits(p, n) {
+		if n.Usable && x.Nodes.MayEverUse(r.Item.Gang.Gang, p, n) {
 			for free := n.Allocatable; lacking > 0 && p.Request.FitsIn(free); free = free.Sub(p.Request) {
 				lacking--
 			}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/scaling/limits"
 )
 
 // Models knows the GPU models of a cluster, and which of them a pod accepts. It is not safe for concurrent use.
@@ -12,32 +13,34 @@ type Models struct {
 	// Names has the sorted models of the nodes that exist or can be bought. "" stands for all unknown ones.
 	Names []string
 
+	snapshot *snapshot.Snapshot
 	kinds    []*snapshot.Node
 	accepted map[podKind][]string
 }
 
-// podKind is equal for the pods that suit the same nodes, unless its class is empty.
+// podKind is equal for the pods that may use the same nodes, unless its class is empty.
 type podKind struct {
 	class   string
+	queue   string
 	request snapshot.Resources
 }
 
 // ModelsOf returns the models of a cluster.
 func ModelsOf(s *snapshot.Snapshot) *Models {
-	m, nodes := &Models{accepted: map[podKind][]string{}}, slices.Clone(s.Nodes)
+	m, nodes := &Models{snapshot: s, accepted: map[podKind][]string{}}, slices.Clone(s.Nodes)
 	for _, g := range s.NodeGroups {
 		nodes = append(nodes, g.Template)
 	}
 	type nodeKind struct {
-		class, model string
-		allocatable  snapshot.Resources
+		class, model, group string
+		allocatable         snapshot.Resources
 	}
 	seen := map[nodeKind]bool{}
 	for _, n := range nodes {
 		if n == nil || n.Allocatable.MilliGPU == 0 {
 			continue
 		}
-		if kind := (nodeKind{n.Class, n.GPUModel, n.Allocatable}); n.Class == "" || !seen[kind] {
+		if kind := (nodeKind{n.Class, n.GPUModel, n.Group, n.Allocatable}); n.Class == "" || !seen[kind] {
 			seen[kind], m.kinds, m.Names = true, append(m.kinds, n), append(m.Names, n.GPUModel)
 		}
 	}
@@ -47,14 +50,21 @@ func ModelsOf(s *snapshot.Snapshot) *Models {
 }
 
 // AcceptedBy returns the GPU models on which a pod could run. The caller must not modify the result.
-func (m *Models) AcceptedBy(p *snapshot.Pod) []string {
-	kind := podKind{p.Class, p.Request}
+func (m *Models) AcceptedBy(p *snapshot.Pod) []string { return m.acceptedIn("", p) }
+
+// acceptedIn is like AcceptedBy, but leaves out the node groups that a queue may not use.
+func (m *Models) acceptedIn(queue string, p *snapshot.Pod) []string {
+	kind := podKind{p.Class, queue, p.Request}
 	accepted, isKnown := m.accepted[kind]
 	if isKnown {
 		return accepted
 	}
+	settings := slices.Collect(limits.SettingsOf(m.snapshot, m.snapshot.Path(queue)))
 	for _, n := range m.kinds {
-		if !slices.Contains(accepted, n.GPUModel) && p.RequestOn(n).FitsIn(n.Allocatable) && (byNode{}).FitsClass(p, n) == "" {
+		if slices.Contains(accepted, n.GPUModel) || limits.KeepOff(settings, m.snapshot.NodeGroup(n.Group)) {
+			continue
+		}
+		if p.RequestOn(n).FitsIn(n.Allocatable) && (byNode{}).FitsClass(p, n) == "" {
 			accepted = append(accepted, n.GPUModel)
 		}
 	}
@@ -83,7 +93,10 @@ func (m *Models) demandsOf(g *snapshot.Gang) (demands []demand) {
 		if p.Request.MilliGPU == 0 {
 			continue
 		}
-		accepted := m.AcceptedBy(p)
+		accepted := m.acceptedIn(g.Queue, p)
+		if len(accepted) == 0 { // Only a change to the settings of its queue can help.
+			accepted = m.AcceptedBy(p)
+		}
 		if kept, someStay := g.KeptModel(g.Group(p.Group), nil); someStay {
 			accepted = []string{kept}
 		}
