@@ -87,6 +87,8 @@ func (a *Accounts) CountLost(g *gang.Info, lost snapshot.Loss, sign int64) {
 type demand struct {
 	models   []string
 	milliGPU int64
+	// smallest is the thousandths of GPUs of the smallest pod.
+	smallest int64
 	// isPlaced is true if the pods have nodes of the only model, for which they count already.
 	isPlaced bool
 }
@@ -102,7 +104,7 @@ func (a *Accounts) demandsOf(g *gang.Info, pods []*snapshot.Pod) (demands []dema
 		if k < 0 {
 			demands = append(demands, d)
 		} else {
-			demands[k].milliGPU += d.milliGPU
+			demands[k].milliGPU, demands[k].smallest = demands[k].milliGPU+d.milliGPU, min(demands[k].smallest, d.smallest)
 		}
 	}
 	nodeOf := map[*snapshot.Pod]*snapshot.Node{}
@@ -116,13 +118,14 @@ func (a *Accounts) demandsOf(g *gang.Info, pods []*snapshot.Pod) (demands []dema
 		var unplaced int64
 		for _, p := range run {
 			if n := nodeOf[p]; n != nil {
-				add(demand{[]string{n.GPUModel}, p.RequestOn(n).MilliGPU, true})
+				size := p.RequestOn(n).MilliGPU
+				add(demand{models: []string{n.GPUModel}, milliGPU: size, smallest: size, isPlaced: true})
 			} else {
 				unplaced += p.Request.MilliGPU
 			}
 		}
 		if unplaced > 0 {
-			add(demand{a.nodes.ModelsFor(g.Gang, run[0]), unplaced, false})
+			add(demand{models: a.nodes.ModelsFor(g.Gang, run[0]), milliGPU: unplaced, smallest: run[0].Request.MilliGPU})
 		}
 	}
 	return slices.DeleteFunc(demands, func(d demand) bool { return len(d.models) == 0 }) // Such pods lack nodes, and not room.

@@ -31,33 +31,38 @@ func (a *Accounts) ExceededModels(g *gang.Info, pods []*snapshot.Pod, usage queu
 		}
 	}
 	for _, d := range demands {
-		if limits := a.lackingRoom(g, d.models, confinedTo(d.models, demands), usage); limits != nil {
+		if limits := a.lackingRoom(g, withConfined(d, demands), usage); limits != nil {
 			return limits
 		}
 	}
 	return nil
 }
 
-// confinedTo returns the thousandths of GPUs that some demands cannot get outside of some models.
-func confinedTo(models []string, demands []demand) (milliGPU int64) {
-	for _, d := range demands {
-		if !slices.ContainsFunc(d.models, func(model string) bool { return !slices.Contains(models, model) }) {
-			milliGPU += d.milliGPU
+// withConfined returns a demand together with all others that cannot get GPUs outside of its models.
+func withConfined(d demand, demands []demand) demand {
+	d.milliGPU = 0
+	for _, other := range demands {
+		if !slices.ContainsFunc(other.models, func(model string) bool { return !slices.Contains(d.models, model) }) {
+			d.milliGPU, d.smallest = d.milliGPU+other.milliGPU, min(d.smallest, other.smallest)
 		}
 	}
-	return milliGPU
+	return d
 }
 
-// lackingRoom returns the limits of some models if they have too little room together, and nil otherwise.
-func (a *Accounts) lackingRoom(g *gang.Info, models []string, milliGPU int64, usage queue.Usage) (limits []*queue.Exceeded) {
-	var room int64
-	for _, model := range models {
+// lackingRoom returns the limits of the models of a demand if they have too little room together, and nil otherwise.
+func (a *Accounts) lackingRoom(g *gang.Info, d demand, usage queue.Usage) (limits []*queue.Exceeded) {
+	milliGPU, room := d.milliGPU, int64(0)
+	for _, model := range d.models {
 		limit := a.exceededOn(g, model, milliGPU, usage)
 		if limit == nil {
 			return nil
 		}
-		if !slices.ContainsFunc(limits, func(o *queue.Exceeded) bool { return o.Model == limit.Model }) {
-			limits, room = append(limits, limit), room+max(0, limit.Allowed-limit.Used)
+		if slices.ContainsFunc(limits, func(o *queue.Exceeded) bool { return o.Model == limit.Model }) {
+			continue
+		}
+		limits = append(limits, limit)
+		if left := limit.Allowed - limit.Used; left >= d.smallest { // A pod has only one model.
+			room += left
 		}
 	}
 	if room >= milliGPU {
