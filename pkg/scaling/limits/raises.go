@@ -51,5 +51,9 @@ func FreeReserved(g *snapshot.NodeGroup) (free int) {
 // then not help.
 func (e *Exceeded) ExceedsReservation() bool {
 	g := e.Group
-	return e.Kind.IsPerGroup() && g.OnlyReserved() && e.Used+e.Needed() > int64(LiveInstances(g)+FreeReserved(g))
+	if !e.Kind.IsPerGroup() || !g.OnlyReserved() {
+		return false
+	}
+	refusesOnlyNewNodes := e.Allowed > 0 // Only a limit of 0 keeps a queue off the reserved nodes that exist.
+	return (refusesOnlyNewNodes && FreeReserved(g) == 0) || e.Used+e.Needed() > int64(LiveInstances(g)+FreeReserved(g))
 }
