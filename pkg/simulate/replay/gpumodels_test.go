@@ -16,6 +16,9 @@ func TestAllSystemsGiveAJobItsModel(t *testing.T) {
 				t.Errorf("%s: ten hours on the model %q cost $%.2f, and %d jobs are unfinished", s.Name, model, s.Dollars, s.Unfinished)
 			}
 		}
+		if _, surcharge := r.Surcharge(); r.LowerBound() != 10*hourly || surcharge != 0 {
+			t.Errorf("ten hours on the model %q cost at least $%.2f and a surcharge of $%.2f", model, r.LowerBound(), surcharge)
+		}
 		if warnings := r.ModelWarnings(); len(warnings) > 0 {
 			t.Errorf("got %q", warnings)
 		}

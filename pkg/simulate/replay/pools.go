@@ -71,8 +71,10 @@ func modelOf(g *simulate.Group, config *v1alpha1.NodeGroup) string {
 }
 
 // hasModel reports whether the nodes suit a job that needs a model, which may be empty. As in capmgr, an unknown model rules nothing out.
-func (p *pool) hasModel(needed string) bool {
-	return needed == "" || p.gpuModel == "" || snapshot.IsModel(p.gpuModel, needed)
+func (p *pool) hasModel(needed string) bool { return isOrMayBe(p.gpuModel, needed) }
+
+func isOrMayBe(has, needed string) bool {
+	return needed == "" || has == "" || snapshot.IsModel(has, needed)
 }
 
 func (p *pool) isSpot() bool { return p.CapacityType == v1alpha1.CapacityTypeSpot }
