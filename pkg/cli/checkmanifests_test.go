@@ -46,6 +46,8 @@ spec: {rayClusterConfig: {workerGroupSpecs: [{groupName: gpu, labels: {ray.io/ac
 			`resources.limits.memory: must be a quantity such as 4, 500m or 8Gi; got "8GB"`, true},
 		{"{apiVersion: batch/v1, kind: Job, metadata: {name: a}, spec: {paralelism: 4}}", `unknown field "spec.paralelism"`, false},
 		{queue("a", "resources: {gpu: {limit: 1,000}}"), "a number seems to have a comma", false},
+		{queue("a", "resources: {memory: {quota: 64Gi}}"), "spec.resources.memory.quota: must be a number without quotes or a unit", true},
+		{queue("a", "reclaimMinRuntime: 4 hours"), `spec.reclaimMinRuntime: must be a duration such as 90s, 30m or 4h; got "4 hours"`, true},
 		{queue("Team_A", ""), `metadata.name: "Team_A" is not a valid name`, true},
 		{queue("a", "parentQueue: Research"), `spec.parentQueue: "Research" is not a valid name`, true},
 		{queue(strings.Repeat("a", 64), ""), "too long for the label", false},

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -178,13 +179,15 @@ func withKey(field string, u *unstructured.Unstructured) string {
 func withoutGoTypes(err error, u *unstructured.Unstructured) error {
 	var wrong *json.UnmarshalTypeError
 	if !errors.As(err, &wrong) {
-		return withInvalidQuantity(err, u)
+		return withInvalidDuration(withInvalidQuantity(err, u), u)
 	}
 	field := wrong.Field
 	var want string
 	switch wrong.Type.Kind() {
 	case reflect.Int, reflect.Int32, reflect.Int64:
 		want = "a whole number without quotes"
+	case reflect.Float64:
+		want = "a number without quotes or a unit"
 	case reflect.Bool:
 		want = "true or false without quotes"
 	case reflect.String:
@@ -216,6 +219,20 @@ func withInvalidQuantity(err error, u *unstructured.Unstructured) error {
 		return err
 	}
 	return fmt.Errorf("%s: must be a quantity such as 4, 500m or 8Gi; got %.40q", strings.Join(path, "."), text)
+}
+
+// withInvalidDuration is like withInvalidQuantity for a duration. The error of package time has no type, but it quotes the text.
+func withInvalidDuration(err error, u *unstructured.Unstructured) error {
+	var text string
+	path := findField(u.Object, nil, func(path []string, value any) bool {
+		text, _ = value.(string)
+		_, invalid := time.ParseDuration(text)
+		return path[0] == "spec" && invalid != nil && invalid.Error() == err.Error()
+	})
+	if path == nil {
+		return err
+	}
+	return fmt.Errorf("%s: must be a duration such as 90s, 30m or 4h; got %.40q", strings.Join(path, "."), text)
 }
 
 // SetNamespace sets the namespace of the objects that have none.
