@@ -80,9 +80,10 @@ func NewForecast(w *World) *Forecast {
 	return f
 }
 
-// Run simulates until the end, or until ctx is done.
-func (f *Forecast) Run(ctx context.Context) error {
-	for ctx.Err() == nil {
+// Run simulates until the end, or until ctx is done. If some gangs are wanted, it also stops once these have started.
+func (f *Forecast) Run(ctx context.Context, wanted ...snapshot.GangID) error {
+	waits := func(id snapshot.GangID) bool { return f.Starts[id] == nil || !f.Starts[id].started }
+	for ctx.Err() == nil && (len(wanted) == 0 || slices.ContainsFunc(wanted, waits)) {
 		if more, err := f.Step(); !more || err != nil {
 			return err
 		}

@@ -84,10 +84,10 @@ func mistakesInSnapshot(s *simulate.ClusterSnapshot, namespace string, t cli.Tar
 }
 
 // estimator forecasts when the waiting gangs of a cluster start.
-type estimator func(context.Context, *simulate.ClusterSnapshot, *v1alpha1.Config) map[snapshot.GangID]snapshot.StartEstimate
+type estimator func(context.Context, *simulate.ClusterSnapshot, *v1alpha1.Config, ...snapshot.GangID) map[snapshot.GangID]snapshot.StartEstimate
 
-// explainSnapshot prints the status that the next decision would give to a workload in a snapshot. A forecast can take many seconds, so
-// it is made only if the workload waits.
+// explainSnapshot prints the status that the next decision would give to a workload in a snapshot. Its forecast gets as much time as that
+// of the manager, and ends when the workload has started.
 func explainSnapshot(
 	ctx context.Context, p cli.Printer, s *simulate.ClusterSnapshot, namespace string, t cli.Target, estimate estimator,
 ) error {
@@ -104,11 +104,19 @@ func explainSnapshot(
 	kind, _, _ := strings.Cut(t.Kind, ".")
 	wanted := gangOf(w.Snapshot(), kind+"/"+namespace+"/"+t.Name)
 	next := w.Decide()
-	if slices.ContainsFunc(statusesIn(w.Decided(), next, s.Objects, wanted, false), plan.Status.Pending) {
+	var waiting []snapshot.GangID
+	for _, status := range statusesIn(w.Decided(), next, s.Objects, wanted, false) {
+		if status.Pending() {
+			waiting = append(waiting, status.Gang.GangID())
+		}
+	}
+	if len(waiting) > 0 {
 		if w, err = s.NewWorld(s.Config, nil); err != nil { // The first world remembers its decision.
 			return err
 		}
-		w.SetStartEstimates(estimate(ctx, s, s.Config))
+		limited, cancel := context.WithTimeout(ctx, simulate.MaxForecastTime)
+		defer cancel()
+		w.SetStartEstimates(estimate(limited, s, s.Config, waiting...))
 		next = w.Decide()
 	}
 	statuses := statusesIn(w.Decided(), next, s.Objects, wanted, !p.JSON) // The JSON of released versions lists each pod.

@@ -20,8 +20,8 @@ func TestExplainForecastsOnlyForWaitingWorkloads(t *testing.T) {
 	}
 	for name, want := range map[string]int{"finetune": 1, "report": 0} {
 		forecasts := 0
-		count := func(context.Context, *simulate.ClusterSnapshot, *v1alpha1.Config) map[snapshot.GangID]snapshot.StartEstimate {
-			forecasts++
+		count := func(_ context.Context, _ *simulate.ClusterSnapshot, _ *v1alpha1.Config, wanted ...snapshot.GangID) map[snapshot.GangID]snapshot.StartEstimate {
+			forecasts += len(wanted)
 			return nil
 		}
 		err := explainSnapshot(t.Context(), cli.Printer{Out: io.Discard}, s, "default", cli.Target{Kind: "job", Name: name}, count)

@@ -113,12 +113,12 @@ func (o localPlan) plan(ctx context.Context, out io.Writer) error {
 
 // estimateStarts returns when waiting gangs will start, as far as the simulation can tell within its time limit.
 func estimateStarts(
-	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config,
+	ctx context.Context, s *simulate.ClusterSnapshot, config *v1alpha1.Config, wanted ...snapshot.GangID,
 ) map[snapshot.GangID]snapshot.StartEstimate {
 	terminal.SetProgress("Estimating start times...")
 	ctx, cancel := context.WithTimeout(ctx, trial.Timeout)
 	defer cancel()
-	estimates, err := s.EstimateStarts(ctx, config, nil)
+	estimates, err := s.EstimateStarts(ctx, config, nil, wanted...)
 	if err != nil && !errors.Is(err, context.Canceled) {
 		ctrl.Log.Error(err, "Some start times are missing")
 	}

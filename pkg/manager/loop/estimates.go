@@ -32,8 +32,6 @@ const (
 	estimatorShare = 0.1
 	// estimateInterval is the pause between two simulations.
 	estimateInterval = 30 * time.Second
-	// maxForecastTime limits the computing time of one simulation. Gangs that have not started in the simulation by then get no estimate.
-	maxForecastTime = 3 * time.Second
 )
 
 // Start runs simulations until ctx is done.
@@ -73,7 +71,7 @@ func (e *Estimator) estimate(ctx context.Context) (estimates map[snapshot.GangID
 			}
 			step := e.Now().Sub(began)
 			used += step
-			if !clock.Sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= maxForecastTime {
+			if !clock.Sleep(ctx, time.Duration(float64(step)*(1/estimatorShare-1))) || !more || used >= simulate.MaxForecastTime {
 				return ctx.Err()
 			}
 		}

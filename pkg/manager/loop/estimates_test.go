@@ -72,8 +72,8 @@ func TestEstimatorShare(t *testing.T) {
 			t.Fatal(err)
 		}
 		worked := time.Duration(calls/2) * step
-		if worked != maxForecastTime {
-			t.Errorf("the simulation has worked for %s, want %s", worked, maxForecastTime)
+		if worked != simulate.MaxForecastTime {
+			t.Errorf("the simulation has worked for %s, want %s", worked, simulate.MaxForecastTime)
 		}
 		if paused := time.Since(began); paused != 9*worked {
 			t.Errorf("it paused for %s while it worked for %s", paused, worked)
