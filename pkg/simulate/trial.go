@@ -126,13 +126,19 @@ func reachesLimit(w trial.Workload) bool {
 	return w.Reason == plan.ScalingLimitReached || w.Reason == plan.BudgetExceeded || w.Reason == plan.PurchasesDisabled
 }
 
-// WithoutLimits returns the cluster and its configuration without any limits on the number and cost of nodes.
+// WithoutLimits returns the cluster and its configuration without any limits on the number and cost of nodes. A reservation keeps its
+// size, because the cloud would refuse every further node.
 func (s *ClusterSnapshot) WithoutLimits(config *v1alpha1.Config) (*ClusterSnapshot, *v1alpha1.Config) {
 	const nodes = 10_000 // This is the size of each node group.
 	cluster := *s
 	cluster.NodeGroups = slices.Clone(s.NodeGroups)
+	isReserved := map[string]bool{}
 	for k := range cluster.NodeGroups {
-		cluster.NodeGroups[k].Max = nodes
+		if g := &cluster.NodeGroups[k]; g.CapacityType == v1alpha1.CapacityTypeReserved {
+			isReserved[g.Name] = true
+		} else {
+			g.Max = nodes
+		}
 	}
 	cluster.Objects = slices.Clone(s.Objects)
 	for k, o := range cluster.Objects {
@@ -146,7 +152,9 @@ func (s *ClusterSnapshot) WithoutLimits(config *v1alpha1.Config) (*ClusterSnapsh
 	config = config.DeepCopy()
 	config.Limits = v1alpha1.ClusterLimits{}
 	for k := range config.NodeGroups {
-		config.NodeGroups[k].MaxNodes = ptr.To[int32](nodes)
+		if g := &config.NodeGroups[k]; !isReserved[g.Name] {
+			g.MaxNodes = ptr.To[int32](nodes)
+		}
 	}
 	unlimited := func(s *v1alpha1.Scaling) *v1alpha1.Scaling {
 		// An empty section would also lift the default list of node groups.
