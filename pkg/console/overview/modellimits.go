@@ -53,7 +53,7 @@ func (f *finder) waitForModel(w waiter) {
 	limit := w.status.Obstacle.Limit
 	field, queue, use := limit.Field(), message.Queue(limit.Queue), f.useOf(limit.Queue, limit.GPUModel)
 	format := func(milliGPU int64) string { return snapshot.FormatGPUsOfModel(milliGPU, limit.GPUModel) }
-	cause := message.Format("%s uses %s and is limited to %s", queue.Capitalized(), format(use.Allocated), format(limit.Allowed))
+	cause := useOfLimit(limit, use.Allocated, use.Promised, format)
 	if limit.IsQuota {
 		cause = message.Format("%s has only %s of its quota left for non-preemptible workloads",
 			queue.Capitalized(), format(max(0, limit.Allowed-use.NonPreemptible)))

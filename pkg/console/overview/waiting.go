@@ -210,8 +210,7 @@ func (f *finder) waitForLimit(w waiter) {
 		return
 	}
 	field, queue, d := "limit", message.Queue(limit.Queue), limit.Resource
-	cause := message.Format("%s uses %s and is limited to %s",
-		queue.Capitalized(), d.Format(d.Of(use.Allocated)), d.Format(limit.Allowed))
+	cause := useOfLimit(limit, d.Of(use.Allocated), d.Of(use.Promised), d.Format)
 	if limit.IsQuota {
 		field = "quota"
 		cause = message.Format("%s has only %s of its quota left for non-preemptible workloads",
@@ -234,6 +233,15 @@ func (f *finder) waitForLimit(w waiter) {
 			Action: actionOf(all[0]),
 		}
 	})
+}
+
+// useOfLimit says how much of a limit is taken.
+func useOfLimit(limit plan.QueueLimit, used, promised int64, format func(int64) string) message.Text {
+	queue := message.Queue(limit.Queue).Capitalized()
+	if promised > 0 {
+		return message.Format("%s uses or has been promised %s, and is limited to %s", queue, format(used+promised), format(limit.Allowed))
+	}
+	return message.Format("%s uses %s and is limited to %s", queue, format(used), format(limit.Allowed))
 }
 
 // waitForMessage reports a wait that needs no action, using the message from the gang's status.

@@ -46,6 +46,8 @@ type ModelStatus struct {
 	Limit          int64 `json:"limit"`
 	Allocated      int64 `json:"allocated"`
 	NonPreemptible int64 `json:"allocatedNonPreemptible"`
+	// Promised is like QueueStatus.Promised.
+	Promised int64 `json:"promised,omitempty"`
 }
 
 // Queue returns the status of a queue, or nil if there is no such queue.

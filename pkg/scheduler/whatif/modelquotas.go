@@ -92,10 +92,16 @@ func (u *modelUse) take(g *snapshot.Gang, d demand, known *Models) (tight []plan
 }
 
 // modelRaises is like QueueRaises for the quotas and limits of GPU models.
-func modelRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) (raises []QueueRaise) {
+func modelRaises(s *snapshot.Snapshot, statuses []plan.QueueStatus, gangs []*snapshot.Gang) (raises []QueueRaise) {
 	u := modelUseOf(s, func(*snapshot.Gang) bool { return true })
 	if u == nil {
 		return nil
+	}
+	for _, status := range statuses {
+		for _, m := range status.GPUModels {
+			limit := plan.QueueLimit{Queue: status.Name, Resource: snapshot.GPU, Allowed: m.Limit, GPUModel: m.Model}
+			u.used[limit] += max(0, m.Promised-lostBy(s, gangs, status.Name).GPUsOfModel(m.Model))
+		}
 	}
 	known, isTight := ModelsOf(s), map[plan.QueueLimit]bool{}
 	for _, g := range gangs {
@@ -149,7 +155,7 @@ func raisedQuotas(q *snapshot.Queue, raises []QueueRaise) []snapshot.ModelQuota 
 
 // withModelRaises returns a cluster in which some gangs have room in at least one of the models that they accept.
 func withModelRaises(s *snapshot.Snapshot, gangs []*snapshot.Gang) *snapshot.Snapshot {
-	raises := modelRaises(s, gangs)
+	raises := modelRaises(s, nil, gangs)
 	if len(raises) == 0 {
 		return s
 	}

@@ -5,6 +5,8 @@
 package whatif
 
 import (
+	"slices"
+
 	"github.com/capmgr/capmgr/pkg/model/gang"
 	"github.com/capmgr/capmgr/pkg/model/plan"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
@@ -20,7 +22,8 @@ type QueueRaise struct {
 }
 
 // QueueRaises returns the limits and quotas that are too low for some gangs to start together, beside what the plan
-// says that their queues and the ancestors of these use. They are ordered by queue and resource, and those for GPU models come last.
+// says that their queues and the ancestors of these use, or have promised to other work. They are ordered by queue and resource, and those
+// for GPU models come last.
 func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (raises []QueueRaise) {
 	needed, nonPreemptible := map[string]snapshot.Resources{}, map[string]snapshot.Resources{}
 	for _, g := range gangs {
@@ -37,6 +40,7 @@ func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (r
 		if q == nil {
 			continue
 		}
+		ofOthers := status.Promised.Sub(lostBy(s, gangs, q.Name).Request()).Max(snapshot.Resources{})
 		for d := range snapshot.NumDimensions {
 			check := func(isQuota bool, allowed snapshot.ResourceLimit, used, more snapshot.Resources) {
 				if total := d.Of(used) + d.Of(more); d.Of(more) > 0 && total > allowed.Of(d) {
@@ -44,9 +48,19 @@ func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (r
 					raises = append(raises, QueueRaise{QueueLimit: limit, To: total})
 				}
 			}
-			check(false, q.Limit, status.Allocated, needed[q.Name])
+			check(false, q.Limit, status.Allocated.Add(ofOthers), needed[q.Name])
 			check(true, q.Quota, status.NonPreemptible, nonPreemptible[q.Name])
 		}
 	}
-	return append(raises, modelRaises(s, gangs)...)
+	return append(raises, modelRaises(s, p.Queues, gangs)...)
+}
+
+// lostBy returns the lost pods for which those of some gangs that are in a queue, or below it, keep a place.
+func lostBy(s *snapshot.Snapshot, gangs []*snapshot.Gang, queue string) (lost snapshot.Loss) {
+	for _, g := range gangs {
+		if loss, hasLoss := s.Losses[g.ReplacedBy()]; hasLoss && slices.Contains(s.Path(g.Queue), queue) {
+			lost.Pods = append(lost.Pods, loss.Kept().Pods...)
+		}
+	}
+	return lost
 }

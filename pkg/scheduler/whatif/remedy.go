@@ -27,14 +27,17 @@ type Remedy struct {
 func RemedyFor(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) Remedy {
 	first := gangs[0]
 	own := slices.DeleteFunc(slices.Clone(gangs), func(g *snapshot.Gang) bool { return g.Queue != first.Queue })
-	isBesideEmptyNodes := func(status *plan.Status) bool {
-		return status.Obstacle.IsBesideEmptyNodes && status.Gang == first.Ref()
+	var obstacle plan.Obstacle
+	if k := slices.IndexFunc(p.Statuses, func(status *plan.Status) bool { return status.Gang == first.Ref() }); k >= 0 {
+		obstacle = p.Statuses[k].Obstacle
 	}
-	if slices.ContainsFunc(p.Statuses, isBesideEmptyNodes) {
+	hasSettings := len(slices.Collect(limits.SettingsOf(s, s.Path(first.Queue)))) > 0
+	meetsScalingLimitsLater := hasSettings && obstacle.Limit != plan.QueueLimit{}
+	if obstacle.IsBesideEmptyNodes || meetsScalingLimitsLater {
 		s = withoutEmptyNodes(s)
-		if len(slices.Collect(limits.SettingsOf(s, s.Path(first.Queue)))) > 0 {
-			closeBilledNodes(s)
-		}
+	}
+	if obstacle.IsBesideEmptyNodes && hasSettings {
+		closeBilledNodes(s)
 	}
 	r := Remedy{Queues: QueueRaises(s, p, gangs...), Scaling: ScalingRaises(s, own)}
 	r.MayNeedMore = len(r.Scaling) > 0 && HasUncheckedRules(own...)
@@ -44,9 +47,12 @@ func RemedyFor(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) Reme
 }
 
 // withoutEmptyNodes returns a cluster in which the empty nodes of node groups have to be bought again, because that takes the same limits
-// as starting on them.
+// as starting on them. The nodes that stay anyway count against no limit.
 func withoutEmptyNodes(s *snapshot.Snapshot) *snapshot.Snapshot {
-	isEmpty := func(n *snapshot.Node) bool { return n != nil && n.Group != "" && !n.IdleSince.IsZero() }
+	tariff := billing.NewTariff(s)
+	isEmpty := func(n *snapshot.Node) bool {
+		return n != nil && n.Group != "" && !n.IdleSince.IsZero() && !tariff.StaysAnyway(s.NodeGroup(n.Group), n)
+	}
 	out := *s
 	out.Nodes, out.NodeGroups = slices.DeleteFunc(slices.Clone(s.Nodes), isEmpty), nil
 	for _, g := range s.NodeGroups {

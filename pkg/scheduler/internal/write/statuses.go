@@ -8,6 +8,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/explain"
 	"github.com/capmgr/capmgr/pkg/scheduler/facts"
+	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 	"github.com/capmgr/capmgr/pkg/util/times"
 )
 
@@ -110,16 +111,31 @@ func (wr *Writer) reportQueues() {
 
 // reportPromises adds to the status of each queue what belongs to its workloads once the turns are over, but is not bound now.
 func (wr *Writer) reportPromises(tried []*facts.Outcome) {
-	starting := map[string]snapshot.Resources{}
+	starting := map[*queue.Queue]snapshot.Resources{}
+	start := func(leaf *queue.Queue, request snapshot.Resources) {
+		for q := leaf; q != nil; q = q.Parent {
+			starting[q] = starting[q].Add(request)
+		}
+	}
 	for _, o := range tried {
 		for _, c := range o.Bind {
-			for _, name := range wr.Queues.Path(o.Queue) {
-				starting[name] = starting[name].Add(c.Pod.Request)
+			start(wr.Queues.ByName[o.Queue], c.Pod.Request)
+			for _, model := range wr.Queues.Models {
+				if snapshot.IsModel(c.Node.GPUModel, model.Model) {
+					start(model.ByName[o.Queue], c.Pod.RequestOn(c.Node))
+				}
 			}
 		}
 	}
+	promised := func(q *queue.Queue) snapshot.Resources {
+		return q.Unstarted().Sub(starting[q]).Max(snapshot.Resources{})
+	}
 	for k, q := range wr.Queues.All {
-		wr.Plan.Queues[k].Promised = q.Unstarted().Sub(starting[q.Name]).Max(snapshot.Resources{})
+		status := &wr.Plan.Queues[k]
+		status.Promised = promised(q)
+		for m, model := range wr.Queues.Models {
+			status.GPUModels[m].Promised = promised(model.ByName[q.Name]).MilliGPU
+		}
 	}
 }
 
