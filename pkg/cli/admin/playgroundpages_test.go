@@ -23,7 +23,10 @@ func TestPagesTellTheTruthAboutTheStories(t *testing.T) {
 	p.shows("/ui/workloads/default/raycluster/scratch", "Total cost")
 
 	detector := p.press("preempt")
-	p.pass(10 * time.Minute)
+	p.pass(2 * time.Minute)
+	p.shows(detector, "It pays $6.04/h with the nodes that it waits for")
+	p.pass(8 * time.Minute)
+	p.lacks(detector, "that it waits for")
 	p.shows(detector, "Cost now $6.04", "Nodes It pays $6.04/h", "from 4 to 6 workers: capacity is on its way")
 	if _, page := p.request(http.MethodGet, detector); strings.Count(page, "In use") != 6 {
 		t.Errorf("detector has six workers, and its page says:\n%s", page)

@@ -153,7 +153,7 @@ func (m *Statement) addTeams(s scope, in overview.Input, month ledger.Month) {
 	isTree := s.Nodes && s.Queues
 	teams, parents := map[string]Spending{}, map[string]string{}
 	if isTree {
-		parents = parentsOf(m.byPlace, in.Snapshot)
+		parents = parentsOf(m.byPlace, in.Snapshot, !m.HasForecast)
 	}
 	add := func(path []string, u ledger.Usage, forecast snapshot.Dollars) {
 		m.Total.Usage, m.Total.Forecast = m.Total.Add(u), m.Total.Forecast+forecast
@@ -204,8 +204,9 @@ func (m *Statement) addTeams(s scope, in overview.Input, month ledger.Month) {
 	m.byPlace = nil // It has ancestors that the viewer may not see.
 }
 
-// parentsOf returns the parent of each queue. A deleted queue stays where it has spent most.
-func parentsOf(byPlace []ledger.Row, s *snapshot.Snapshot) map[string]string {
+// parentsOf returns the parent of each queue. A deleted queue stays where it has spent most. In a past period, so does a queue that has
+// moved since, because its costs count for the parent that it had.
+func parentsOf(byPlace []ledger.Row, s *snapshot.Snapshot, isPast bool) map[string]string {
 	parents := map[string]string{}
 	for _, row := range slices.Backward(byPlace) {
 		parent := ""
@@ -214,7 +215,9 @@ func parentsOf(byPlace []ledger.Row, s *snapshot.Snapshot) map[string]string {
 		}
 	}
 	for _, q := range s.Queues {
-		parents[q.Name] = q.Parent
+		if _, hasSpent := parents[q.Name]; !hasSpent || !isPast {
+			parents[q.Name] = q.Parent
+		}
 	}
 	return parents
 }

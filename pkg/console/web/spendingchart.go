@@ -85,9 +85,10 @@ func (v spendingView) stacked(id, subject string, layers ...layer) element {
 		return section(id, false)
 	}
 	// The axis covers the whole period for daily bars, and at least one day for hourly bars, so that the first few bars are not oversized.
-	const minHours, ticks = 24, 4
-	unit, format, first, slots := "Daily", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day)
+	const minHours = 24
+	unit, format, first, slots, ticks := "Daily", "Jan 2", v.Start, int(v.End.Sub(v.Start)/ledger.Day), 4
 	if v.Step < ledger.Day {
+		ticks = 3 // These labels are longer, and four would overlap on a phone.
 		unit, format, first, slots = "Hourly", "Mon 15h", v.Series[0].Start, max(minHours, len(v.Series))
 	}
 	c, width := chart{label: unit + " cost " + subject, format: wholeDollars}, 100/float64(slots)

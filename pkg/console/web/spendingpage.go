@@ -14,6 +14,7 @@ import (
 	"github.com/capmgr/capmgr/pkg/console/overview"
 	"github.com/capmgr/capmgr/pkg/console/usage"
 	"github.com/capmgr/capmgr/pkg/ledger"
+	"github.com/capmgr/capmgr/pkg/model/message"
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 )
 
@@ -183,25 +184,30 @@ func (v spendingView) summary() element {
 
 // budgetRemarks says which budgets are exceeded, and that the budgets of a past month are unknown.
 func (v spendingView) budgetRemarks() g.Node {
-	var over []string
+	var over []message.Text
 	if exceedsBudget(v.Total) {
-		over = append(over, "the cluster")
+		over = append(over, message.Plain("the cluster"))
 	}
 	for _, t := range v.Teams {
 		if exceedsBudget(t.Spending) {
-			over = append(over, t.Queue)
+			over = append(over, message.Plain(t.Queue))
 		}
 	}
 	const maxNamed = 5
 	if len(over) > maxNamed {
-		over = append(over[:maxNamed], fmt.Sprint("and ", len(over)-maxNamed, " more"))
+		over = append(over[:maxNamed], message.Format("%d more", len(over)-maxNamed))
 	}
+	budgets := "budget of "
+	if len(over) > 1 {
+		budgets = "budgets of "
+	}
+	budgets += message.List(over...).String()
 	if v.HasForecast {
-		return g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the budget of "+strings.Join(over, ", ")+".")))
+		return g.If(len(over) > 0, para("bad", g.Text("The forecast exceeds the "+budgets+".")))
 	}
 	month := v.Start.Month().String()
 	return g.Group{
-		g.If(len(over) > 0, para("bad", g.Text("The spending in "+month+" exceeds today's budget of "+strings.Join(over, ", ")+"."))),
+		g.If(len(over) > 0, para("bad", g.Text("The spending in "+month+" exceeds today's "+budgets+"."))),
 		g.If(v.isMonth(), para("quiet", g.Text(month+" is compared with today's budgets, because capmgr does not keep earlier ones."))),
 	}
 }

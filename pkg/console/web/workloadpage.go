@@ -214,8 +214,11 @@ func (v workloadView) nodes() element {
 	if len(nodes) == 0 {
 		title, nodes = "Nodes that it has released", v.ReleasedNodes
 	}
-	more := len(nodes) - maxTiles
-	return section("h-capacity", len(nodes) > 0, heading("h-capacity", title, g.If(hourly > 0, note("It pays "+cost(hourly)))),
+	more, pays := len(nodes)-maxTiles, "It pays "+cost(hourly)
+	if hourly > v.Hourly {
+		pays += " with the nodes that it waits for"
+	}
+	return section("h-capacity", len(nodes) > 0, heading("h-capacity", title, g.If(hourly > 0, note(pays))),
 		h.Ul(h.Class("tiles"), g.Map(nodes[:min(len(nodes), maxTiles)], nodeTile)),
 		g.If(more > 0, para("after quiet", g.Text("and "+plan.Count(more, "more node")))))
 }
