@@ -69,7 +69,7 @@ func explainNodeGroup(out io.Writer, s *snapshot.Snapshot, name string) error {
 	}
 	for _, r := range g.Reservations {
 		if r.Uncounted {
-			line("Reserved", "%s in %s, of unknown size; its nodes stay when idle", r.ID, r.Zone)
+			line("Reserved", "%s, of unknown size; its nodes stay when idle", strings.TrimSuffix(r.ID+" in "+r.Zone, " in "))
 			continue
 		}
 		line("Reserved", "%d free in %s from %s; its nodes stay when idle", r.Available, r.ID, date(r.Start))
