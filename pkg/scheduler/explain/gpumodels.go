@@ -11,9 +11,10 @@ import (
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// modelText names the GPU models that some pods wait for. It is empty if they accept all that there are, or if a limit has named the model.
+// modelText names the GPU models that some pods wait for. It is empty if they accept all that there are, or wait for a limit of their queue,
+// which names its model if it has one.
 func (x *Explainer) modelText(r *facts.Result) message.Text {
-	if r.Holds || r.Item == nil || len(x.Nodes.GPUModels) < 2 || (r.Limit != nil && r.Limit.Model != "") {
+	if r.Holds || r.Item == nil || len(x.Nodes.GPUModels) < 2 || r.Limit != nil {
 		return message.Text{}
 	}
 	pod := r.Item.Pods[0]
@@ -30,7 +31,7 @@ func (x *Explainer) modelText(r *facts.Result) message.Text {
 	if len(models) == 0 || len(models) == len(x.Nodes.GPUModels) || slices.Contains(models, "") {
 		return message.Text{}
 	}
-	return message.Format("It needs the GPU model %s", strings.Join(models, " or "))
+	return message.Format("It can use only the GPU model %s", strings.Join(models, " or "))
 }
 
 // largestUsersOf returns the gangs that use most of a limit, the largest first.
