@@ -155,11 +155,19 @@ func (s *search) queuesBelowQuota(v *Victim, more int64) int64 {
 	if v.Request.MilliGPU == 0 || v.IsUnused() || s.moves() {
 		return 0
 	}
-	return countBelowQuota(s.Queues.ByName[v.Gang.Queue], s.own, more) + weightOfModels*s.modelsBelowQuota(v, more)
+	totals := countBelowQuota(s.Queues.ByName[v.Gang.Queue], s.own, more)
+	if totals > 0 && !s.modelRightsOver(v).isOwed {
+		totals *= weightOfTotals
+	}
+	return totals + weightOfModels*s.modelsBelowQuota(v, more)
 }
 
-// weightOfModels makes the quota for a model count for more than all totals. Its borrowers have to give way even within their total.
-const weightOfModels = 1 << 10
+// A quota for a model is guaranteed only within the total, so the loss of the total counts for more. It counts least for the borrower of a
+// model, which has to give way even within its total.
+const (
+	weightOfModels = 1 << 10
+	weightOfTotals = 1 << 20
+)
 
 func countBelowQuota(victim, preemptor *queue.Queue, more int64) (n int64) {
 	for q := victim; q != nil && !preemptor.IsBelow(q); q = q.Parent {

@@ -18,7 +18,8 @@ type modelRights struct {
 	isOwed bool
 	// isProtected is true if the preemptor would borrow such a model, and the victim does not.
 	isProtected bool
-	// teamOwns is true if the victim's own team is within its quota for such a model, whatever its ancestors use.
+	// teamOwns is true if the victim's own team is within its quota for such a model, whatever its ancestors use, and the
+	// preemptor may take its GPUs.
 	teamOwns bool
 }
 
@@ -46,7 +47,7 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		_, other := queue.Branches(w.Queue, team)
 		mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
 		r.isOwed = r.isOwed || (s.isOwedBy(w, v.Gang.Queue) && !mayGetOther)
-		r.teamOwns = r.teamOwns || !s.borrowsModel(team)
+		r.teamOwns = r.teamOwns || (!s.borrowsModel(team) && !s.needsOnlyTotal)
 		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsModel(team) || !s.borrowsModel(other) || team.HasInvalidModels()))
 	}
 	return r
