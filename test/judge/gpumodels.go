@@ -191,7 +191,7 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 	for _, m := range s.before.models {
 		taken := total(only(s.started[taker], s.isOnItsNodes), m.gpusOf)
 		wasOwn := total(s.pods, m.gpusOf) > 0 && s.before.modelBorrowedBy(m, s.before.queues[w.queue]) <= rounding
-		if wasOwn && taken > 0 && !s.after.modelQuotasCover(m, s.after.branch(taker.queue, w.queue), taken) {
+		if wasOwn && taken > 0 && !s.before.modelQuotasCover(m, s.before.branch(taker.queue, w.queue), taken) {
 			j.violated(OwnQuota, "a borrower takes a model from its owner", "%s was stopped within the %s quota of queue %s, and %s has borrowed its GPUs",
 				w.GetName(), m.name, w.queue, taker.GetName())
 		}
