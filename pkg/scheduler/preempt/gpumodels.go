@@ -16,7 +16,8 @@ import (
 type modelRights struct {
 	// isOwed is true if the preemptor owns such a model, and the other side borrows it.
 	isOwed bool
-	// isProtected is true if the preemptor would borrow such a model, and the victim does not.
+	// isProtected is true if the preemptor would borrow such a model, and some of the victim's GPUs are within the quota for it. Its team
+	// would take these back at once.
 	isProtected bool
 	// teamOwns is true if the victim's own team is within its quota for such a model, whatever its ancestors use, and the
 	// preemptor may take its GPUs.
@@ -40,7 +41,8 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		return r
 	}
 	for _, w := range s.wishes() {
-		if snapshot.GPUsOfModel(v.Pods, w.Tree.Model) == 0 {
+		lost := snapshot.GPUsOfModel(v.Pods, w.Tree.Model)
+		if lost == 0 {
 			continue
 		}
 		team, wouldBorrow := w.Tree.Of(v.Gang.Queue), !w.IsGuaranteed(own.Parent)
@@ -48,7 +50,7 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
 		r.isOwed = r.isOwed || (s.isOwedBy(w, v.Gang.Queue) && !mayGetOther)
 		r.teamOwns = r.teamOwns || (!s.borrowsModel(team) && !s.needsOnlyTotal)
-		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsModel(team) || !s.borrowsModel(other) || team.HasInvalidModels()))
+		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsAll(team, lost) || !s.borrowsAll(other, lost) || team.HasInvalidModels()))
 	}
 	return r
 }
@@ -56,6 +58,13 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 // borrowsModel reports whether a queue in the tree of a model exceeds its quota.
 func (s *search) borrowsModel(q *queue.Queue) bool {
 	return s.exceeds(q, snapshot.GPU.Only(s.Request), q.Quota)
+}
+
+// borrowsAll reports whether a queue in the tree of a model still has its quota without some thousandths of GPUs.
+func (s *search) borrowsAll(q *queue.Queue, milliGPU int64) bool {
+	tooLittle := q.Quota
+	tooLittle.MilliGPU += milliGPU - 1
+	return s.borrowsModel(q) && s.exceeds(q, snapshot.GPU.Only(s.Request), tooLittle)
 }
 
 // isOwedBy reports whether the preemptor is within its quotas for a model and in total, and competes with a queue that borrows the model.

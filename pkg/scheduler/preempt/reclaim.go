@@ -21,7 +21,7 @@ func (s *search) mayReclaim(v *Victim, c contest) bool {
 	}
 	// Taking the borrowed GPUs of a gang must not end the right to the rest of it, which the preemptor could have evicted at once.
 	isGPUWorker := !v.Whole && v.Request.MilliGPU > 0
-	if isGPUWorker || s.index.OfGang[v.Gang.ID] == 0 {
+	if isGPUWorker || s.index.OfGang[v.Gang.ID] == 0 || s.modelRightsOver(v).isProtected {
 		return false
 	}
 	if v.Whole && s.round == onlyBorrowers {
