@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/test/docs"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
 )
 
@@ -34,7 +35,9 @@ func TestProvider(t *testing.T) {
 		e.uninstall(t)
 	})
 	e.followGuide(t)
+	// doctor would warn about a reservation that the NodePool of the guide rules out, so it is selected only now.
 	e.Run(t, `kubectl delete nodeclaims -l karpenter.sh/nodepool=gpu --timeout 4m
+		kubectl patch ec2nodeclass default --type merge -p '{"spec":{"capacityReservationSelectorTerms":[{"tags":{"karpenter.sh/discovery":"test"}}]}}'
 		sed 's/\[g5\]/[g5, g6]/; s/\[on-demand\]/[on-demand, spot, reserved]/; s/gpu: 8/gpu: 99/' deploy/karpenter/nodepool.yaml | kubectl apply -f -
 		sed -i 's/maxHourlyCost: [^}]*/maxHourlyCost: 99/; s/maxGPUs: 4/maxGPUs: 99/' config.yaml
 		helm upgrade capmgr deploy/chart --namespace capmgr-system --reset-then-reuse-values --wait --set-file config=config.yaml \
@@ -98,9 +101,15 @@ func (e env) follow(t *testing.T, c docs.Command) {
 	}
 }
 
-// awaitCleanDoctor waits until doctor has passed a check and exits with 0, which any warning or error prevents.
+// awaitCleanDoctor waits until doctor has passed a check and exits with 0, which any warning or error prevents. Before Kubernetes 1.36,
+// doctor rightly warns that capmgr cannot get the tokens of Ray heads, so that one warning is allowed there.
 func (e env) awaitCleanDoctor(t *testing.T, doctor, passed string) {
 	t.Helper()
+	minor, err := localcluster.KubernetesMinor(t.Context())
+	check(t, err)
+	if minor < 36 {
+		doctor = "{ " + doctor + " || true; } | awk '{ print } /^(warning|error) / && !/tokens of Ray heads/ { bad = 1 } END { exit bad }'"
+	}
 	e.Await(t, doctor+" && echo clean", "(?s)ok +"+passed+".*clean$")
 }
 

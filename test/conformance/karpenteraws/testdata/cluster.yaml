@@ -8,7 +8,6 @@ spec:
   amiSelectorTerms: [{alias: al2023@latest}]
   subnetSelectorTerms: [{tags: {karpenter.sh/discovery: test}}]
   securityGroupSelectorTerms: [{tags: {karpenter.sh/discovery: test}}]
-  capacityReservationSelectorTerms: [{tags: {karpenter.sh/discovery: test}}]
 ---
 apiVersion: karpenter.sh/v1
 kind: NodePool
