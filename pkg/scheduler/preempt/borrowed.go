@@ -1,13 +1,14 @@
 package preempt
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
-// One borrowed GPU does not put a team's whole quota at stake if the preemptor has no use for that GPU.
+// This file keeps the quota of a borrowing team safe where its borrowed GPUs are of no use to the preemptor, or are enough for it.
 
 // isCoveredByQuota reports whether a victim stays because its team borrows no GPUs that the preemptor could use. That protects only a
 // victim whose stop would put the team further below its quota than it is above it now.
@@ -67,4 +68,48 @@ func (s *search) couldUse(n *snapshot.Node) bool {
 	return s.Request.MilliGPU == 0 || slices.ContainsFunc(s.Pods, func(p *snapshot.Pod) bool {
 		return p.Request.MilliGPU > 0 && p.RequestOn(n).FitsIn(n.Allocatable) && s.Nodes.Suits(p, n)
 	})
+}
+
+// largeVictimFirst yields the largest victim that makes room for a pod and leaves its queue its quota, if the search begins with that one.
+func (s *search) largeVictimFirst(p needyPod) iter.Seq2[[]*Victim, error] {
+	return func(yield func([]*Victim, error) bool) {
+		isInUse := func(v *Victim) bool { return !v.IsUnused() }
+		if !s.takesLargeFirst || s.round != onlyBorrowers || slices.ContainsFunc(s.victims, isInUse) {
+			return
+		}
+		accept := func(v *Victim) bool {
+			makesRoom := func(node string) bool { return s.suitsLargestPod(node) && s.suffices(p, s.Nodes.ByName[node], v) }
+			return v.Gang.Queue != s.Gang.Queue && slices.ContainsFunc(v.nodes, makesRoom) && s.mayEvict(v, snapshot.GPU.Only(p.Request))
+		}
+		frees := func(v *Victim) int64 { return min(v.Request.MilliGPU, s.Request.MilliGPU) }
+		if largest := s.onlyLargestBorrowed(accept, frees); largest != nil {
+			if v := s.cheapest(largest); v != nil {
+				yield([]*Victim{v}, nil)
+			}
+		}
+	}
+}
+
+// onlyLargestBorrowed narrows a choice to the victims that free most of what is needed, and leave their queues their quota. It returns nil
+// if there are none.
+func (s *search) onlyLargestBorrowed(accept func(*Victim) bool, frees func(*Victim) int64) func(*Victim) bool {
+	useOf := func(v *Victim) int64 {
+		if s.queuesBelowQuota(v, v.Request.MilliGPU) > 0 || !accept(v) {
+			return 0
+		}
+		return frees(v)
+	}
+	var most int64
+	for _, q := range s.index.queues {
+		for _, v := range s.candidates(q) {
+			s.Nodes.Evaluated++
+			if v = s.remaining(v); v != nil {
+				most = max(most, useOf(v))
+			}
+		}
+	}
+	if most == 0 {
+		return nil
+	}
+	return func(v *Victim) bool { return useOf(v) == most }
 }

@@ -43,7 +43,10 @@ func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 		for _, contested := range [...]snapshot.Resources{exceeded.Resource.Only(s.Request), s.Request} {
 			accept := func(v *Victim) bool { return helps(v) && s.mayEvict(v, contested) }
 			if s.takesLargeFirst && len(s.victims) < maxRearranged {
-				accept = s.onlyLargestBorrowed(exceeded, accept)
+				lacking := exceeded.Used + exceeded.Requested - exceeded.Allowed
+				if largest := s.onlyLargestBorrowed(accept, func(v *Victim) int64 { return min(exceeded.Of(v.Pods), lacking) }); largest != nil {
+					accept = largest
+				}
 			}
 			if victim := s.cheapest(accept); victim != nil {
 				return victim
@@ -56,28 +59,4 @@ func (s *search) victimFor(exceeded *queue.Exceeded) *Victim {
 func (s *search) makesRoomIn(limit *queue.Exceeded, v *Victim) bool {
 	counts := (!limit.Quota || v.Gang.NonPreemptible) && s.Queues.ByName[v.Gang.Queue].IsBelow(limit.Queue)
 	return counts && limit.Of(v.Pods) > 0
-}
-
-// onlyLargestBorrowed narrows a choice to the victims that free most of what a limit lacks, and leave their queues their quota. It returns
-// the choice unchanged if there are none.
-func (s *search) onlyLargestBorrowed(exceeded *queue.Exceeded, accept func(*Victim) bool) func(*Victim) bool {
-	useOf := func(v *Victim) int64 {
-		if s.queuesBelowQuota(v, v.Request.MilliGPU) > 0 || !accept(v) {
-			return 0
-		}
-		return min(exceeded.Of(v.Pods), exceeded.Used+exceeded.Requested-exceeded.Allowed)
-	}
-	var most int64
-	for _, q := range s.index.queues {
-		for _, v := range s.candidates(q) {
-			s.Nodes.Evaluated++
-			if v = s.remaining(v); v != nil {
-				most = max(most, useOf(v))
-			}
-		}
-	}
-	if most == 0 {
-		return accept
-	}
-	return func(v *Victim) bool { return useOf(v) == most }
 }

@@ -206,11 +206,13 @@ func (c Cluster) Evict(p Preemptor) (victims []*Victim, protected *Protection, e
 	return s.victims, s.protected, nil
 }
 
-// findVictims runs a search, and reports whether it has placed the preemptor's pods. Room in a limit comes from the cheapest victims first.
-// These may use up what their queue borrows without being enough, so a search that takes a quota is repeated with the large ones first.
+// findVictims runs a search, and reports whether it has placed the preemptor's pods. Room in a limit, and the nodes for a large gang, come
+// from the cheapest victims first. These may use up what their queue borrows without being enough, so a search that takes a quota is
+// repeated with the large ones first.
 func (c Cluster) findVictims(p Preemptor) (s *search, ok bool, err error) {
 	checkpoint := c.Journal.Checkpoint()
-	if s, ok, err = c.searchOnce(p, false); !ok || err != nil || !s.hasEvictedForLimits {
+	s, ok, err = c.searchOnce(p, false)
+	if wasGreedy := s.hasEvictedForLimits || len(s.Pods) > maxRearranged; !ok || err != nil || !wasGreedy {
 		return s, ok, err
 	}
 	first := s.totalCost()

@@ -34,7 +34,7 @@ func (s supplier) Options(pods []*snapshot.Pod, in *placement.Search) iter.Seq[p
 
 // yieldOnOneNode yields the options that evict from the node which the pod then gets. It returns false as soon as yield does.
 func (s *search) yieldOnOneNode(p needyPod, yield func(placement.Option) bool) bool {
-	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.cheapVictims, s.victimSets, s.conflictingVictims} {
+	for _, find := range [...]func(needyPod) iter.Seq2[[]*Victim, error]{s.largeVictimFirst, s.cheapVictims, s.victimSets, s.conflictingVictims} {
 		for victims, err := range find(p) {
 			evict := func() (bool, error) {
 				for _, v := range victims {
