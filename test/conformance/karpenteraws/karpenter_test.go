@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/capmgr/capmgr/test/docs"
-	"github.com/capmgr/capmgr/test/framework/localcluster"
 	"github.com/capmgr/capmgr/test/fakes/fakeaws"
+	"github.com/capmgr/capmgr/test/framework/localcluster"
 )
 
 const (
