@@ -214,7 +214,10 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 	for _, r := range bought {
 		all = append(all, v.ordered(r)...)
 	}
-	isOfOthers := func(p *pod) bool { return !v.isIn(p.queue, queue) && !(p.isNew && slices.Contains(gone, p)) }
+	isOfOthers := func(p *pod) bool {
+		comesLater := p.isNew && slices.Contains(gone, p)
+		return !v.isIn(p.queue, queue) && !comesLater
+	}
 	pays := func(p *pod) bool {
 		hasStarted := !p.isNew || slices.ContainsFunc(steps, func(s *step) bool { return slices.Contains(s.pods, p) })
 		return hasStarted && p.runs() && !isOfOthers(p) && !slices.Contains(gone, p)
