@@ -55,7 +55,7 @@ func QueueRaises(s *snapshot.Snapshot, p *plan.Plan, gangs ...*snapshot.Gang) (r
 	return append(raises, modelRaises(s, p.Queues, gangs)...)
 }
 
-// lostBy returns the lost pods for which those of some gangs that are in a queue, or below it, keep a place.
+// lostBy returns the lost pods whose place is kept for the given gangs. It counts only the gangs in a queue and its descendants.
 func lostBy(s *snapshot.Snapshot, gangs []*snapshot.Gang, queue string) (lost snapshot.Loss) {
 	for _, g := range gangs {
 		if loss, hasLoss := s.Losses[g.ReplacedBy()]; hasLoss && slices.Contains(s.Path(g.Queue), queue) {
