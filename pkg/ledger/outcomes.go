@@ -1,6 +1,10 @@
 package ledger
 
-import "github.com/capmgr/capmgr/pkg/model/snapshot"
+import (
+	"cmp"
+
+	"github.com/capmgr/capmgr/pkg/model/snapshot"
+)
 
 // Outcome says how a workload has ended. It is empty if that is not known, because the workload went away between two snapshots.
 type Outcome string
@@ -27,16 +31,32 @@ func OutcomeOf(g *snapshot.Gang) Outcome {
 
 // noteOutcomes records the latest state of the gangs that have changed, because nothing can be asked once a workload is gone.
 func (a *Accountant) noteOutcomes(before, after []*snapshot.Gang) {
-	snapshot.Diff(before, after, gangID, func(*snapshot.Gang) {}, func(g *snapshot.Gang) {
-		p := a.books.payers[ownerOfGang(g)]
-		if p == nil || p.record == nil {
-			return
-		}
-		if r := p.record; !g.Deleted {
-			r.Outcome = OutcomeOf(g)
-			r.WasFailing = g.Health == snapshot.Failing || g.FailedStarts != nil && g.Health != snapshot.Running
-		} else if r.Outcome == "" { // The deletion of a workload that has ended changes nothing.
-			r.Outcome = OutcomeOf(g)
-		}
-	})
+	snapshot.Diff(before, after, gangID, a.noteRemoval, a.noteState)
+}
+
+// noteRemoval covers a deletion that no snapshot has shown. A job may also have finished in that time, but a cluster never does.
+// If the gang has only changed, noteState follows and takes the outcome back.
+func (a *Accountant) noteRemoval(g *snapshot.Gang) {
+	if r := a.recordOf(g); r != nil && g.NeverEnds() && WorkloadOf(g) == g.Ref() {
+		r.Outcome = cmp.Or(r.Outcome, Deleted)
+	}
+}
+
+func (a *Accountant) noteState(g *snapshot.Gang) {
+	switch r := a.recordOf(g); {
+	case r == nil:
+	case !g.Deleted:
+		r.Outcome = OutcomeOf(g)
+		r.WasFailing = g.Health == snapshot.Failing || g.FailedStarts != nil && g.Health != snapshot.Running
+	case r.Outcome == "": // The deletion of a workload that has ended changes nothing.
+		r.Outcome = OutcomeOf(g)
+	}
+}
+
+// recordOf returns nil if the workload of a gang has no open record.
+func (a *Accountant) recordOf(g *snapshot.Gang) *record {
+	if p := a.books.payers[ownerOfGang(g)]; p != nil {
+		return p.record
+	}
+	return nil
 }
