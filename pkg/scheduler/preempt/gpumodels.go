@@ -36,8 +36,15 @@ func (s *search) wishes() []quota.Wish {
 }
 
 func (s *search) modelRightsOver(v *Victim) (r modelRights) {
-	own, _ := queue.Branches(s.Queues.Of(s.Gang.Queue), s.Queues.Of(v.Gang.Queue))
-	if own == nil || s.Queues.ByName[v.Gang.Queue] == nil {
+	if len(s.Queues.Models) == 0 {
+		return r
+	}
+	theirs := s.Queues.ByName[v.Gang.Queue]
+	if theirs == nil {
+		return r
+	}
+	own, _ := queue.Branches(s.own, theirs)
+	if own == nil {
 		return r
 	}
 	for _, w := range s.wishes() {
@@ -45,12 +52,15 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		if lost == 0 {
 			continue
 		}
-		team, wouldBorrow := w.Tree.Of(v.Gang.Queue), !w.IsGuaranteed(own.Parent)
-		_, other := queue.Branches(w.Queue, team)
-		mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
-		r.isOwed = r.isOwed || (s.isOwedBy(w, v.Gang.Queue) && !mayGetOther)
-		r.teamOwns = r.teamOwns || (!s.borrowsModel(team) && !s.needsOnlyTotal)
-		r.isProtected = r.isProtected || (wouldBorrow && (!s.borrowsAll(team, lost) || !s.borrowsAll(other, lost) || team.HasInvalidModels()))
+		team := w.Tree.Of(theirs.Name)
+		r.teamOwns = r.teamOwns || (!s.needsOnlyTotal && !s.borrowsModel(team))
+		if w.IsGuaranteed(own.Parent) {
+			mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
+			r.isOwed = r.isOwed || (!mayGetOther && s.isOwedBy(w, theirs))
+		} else {
+			_, other := queue.Branches(w.Queue, team)
+			r.isProtected = r.isProtected || !s.borrowsAll(team, lost) || !s.borrowsAll(other, lost) || team.HasInvalidModels()
+		}
 	}
 	return r
 }
@@ -68,9 +78,9 @@ func (s *search) borrowsAll(q *queue.Queue, milliGPU int64) bool {
 }
 
 // isOwedBy reports whether the preemptor is within its quotas for a model and in total, and competes with a queue that borrows the model.
-func (s *search) isOwedBy(w quota.Wish, name string) bool {
-	own, other := queue.Branches(s.own, s.Queues.Of(name))
-	if own == nil || s.Queues.ByName[name] == nil || s.Queues.Of(name).HasInvalidModels() {
+func (s *search) isOwedBy(w quota.Wish, theirs *queue.Queue) bool {
+	own, other := queue.Branches(s.own, theirs)
+	if own == nil || theirs.HasInvalidModels() {
 		return false
 	}
 	return s.borrowsModel(w.Tree.Of(other.Name)) && w.IsGuaranteed(own.Parent) && s.isWithinGPUQuota(own.Parent)
@@ -78,7 +88,8 @@ func (s *search) isOwedBy(w quota.Wish, name string) bool {
 
 // isOwedAnyModelBy is isOwedBy for all wishes.
 func (s *search) isOwedAnyModelBy(name string) bool {
-	return slices.ContainsFunc(s.wishes(), func(w quota.Wish) bool { return s.isOwedBy(w, name) })
+	theirs := s.Queues.ByName[name]
+	return slices.ContainsFunc(s.wishes(), func(w quota.Wish) bool { return theirs != nil && s.isOwedBy(w, theirs) })
 }
 
 // modelsBelowQuota is like queuesBelowQuota for the divided models of a victim.

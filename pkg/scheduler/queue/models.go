@@ -77,6 +77,9 @@ func (t *Tree) needsQuota(g *gang.Info) bool {
 
 // ExceededAfterUpgrade is like Exceeded for the new cluster of a RayService, which inherits the quota that the old cluster uses.
 func (t *Tree) ExceededAfterUpgrade(g *gang.Info, request, inherited snapshot.Resources, usage Usage) *Exceeded {
+	if inherited.IsZero() { // A search for victims asks this for each one.
+		return t.Exceeded(g, request, usage)
+	}
 	inherit := func(sign int64) {
 		for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
 			q.nonPreemptible = q.nonPreemptible.Sub(inherited.Times(sign))
