@@ -99,17 +99,17 @@ func (t *Tree) Exceeded(g *gang.Info, request snapshot.Resources, usage Usage) *
 	return nil
 }
 
-// CrowdsOut reports whether an item that has been charged uses room that a loss needs within a limit, given that the earlier losses get
+// CrowdsOut reports whether a request that has been charged uses room that a loss needs within a limit, given that the earlier losses get
 // theirs.
-func (t *Tree) CrowdsOut(item *Item, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+func (t *Tree) CrowdsOut(g *gang.Info, request snapshot.Resources, loss snapshot.Loss, earlier []snapshot.Loss) bool {
 	var contested snapshot.Resources
 	for d := range snapshot.NumDimensions {
-		if d.Of(item.Request) > 0 {
-			contested = contested.Add(d.Only(loss.Request()))
+		if d.Of(request) > 0 {
+			contested = contested.Add(d.Only(t.requestOf(loss)))
 		}
 	}
-	sharesQuota := item.Gang.NonPreemptible && loss.Admission.NonPreemptible
-	for q := t.ByName[item.Gang.Queue]; q != nil; q = q.Parent {
+	sharesQuota := g.NonPreemptible && loss.Admission.NonPreemptible
+	for q := t.ByName[g.Queue]; q != nil; q = q.Parent {
 		if !t.Of(loss.Admission.Queue).IsBelow(q) {
 			continue
 		}
@@ -118,8 +118,8 @@ func (t *Tree) CrowdsOut(item *Item, loss snapshot.Loss, earlier []snapshot.Loss
 			if !t.Of(l.Admission.Queue).IsBelow(q) {
 				continue
 			}
-			if all = all.Add(l.Request()); l.Admission.NonPreemptible {
-				nonPreemptible = nonPreemptible.Add(l.Request())
+			if all = all.Add(t.requestOf(l)); l.Admission.NonPreemptible {
+				nonPreemptible = nonPreemptible.Add(t.requestOf(l))
 			}
 		}
 		exceedsQuota := sharesQuota && q.Quota.Exceeded(nonPreemptible, contested) != snapshot.NumDimensions
@@ -128,6 +128,14 @@ func (t *Tree) CrowdsOut(item *Item, loss snapshot.Loss, earlier []snapshot.Loss
 		}
 	}
 	return false
+}
+
+// requestOf returns the part of a loss that counts in the tree.
+func (t *Tree) requestOf(loss snapshot.Loss) snapshot.Resources {
+	if t.Model == "" {
+		return loss.Request()
+	}
+	return snapshot.Resources{MilliGPU: loss.GPUsOfModel(t.Model)}
 }
 
 // Within reports whether a queue stays within its fair share, and within its quota, when a request is added. It checks the queue and the

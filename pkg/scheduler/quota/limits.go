@@ -119,6 +119,21 @@ func (a *Accounts) ExceededByAmounts(g *gang.Info, amountOf func(named string) i
 	return nil
 }
 
+// CrowdsOutOfModel is like queue.Tree.CrowdsOut for the models on which an item has been placed. The GPUs that its own workload has lost
+// give it room only in their model.
+func (a *Accounts) CrowdsOutOfModel(item *queue.Item, loss snapshot.Loss, earlier []snapshot.Loss) bool {
+	g := item.Gang
+	return slices.ContainsFunc(a.queues.Models, func(t *queue.Tree) bool {
+		gained := -a.losses[g.ReplacedBy()].Untaken().GPUsOfModel(t.Model)
+		for _, d := range a.demandsOf(g, item.Pods) {
+			if d.isPlaced && d.accepts(t.Model) {
+				gained += d.milliGPU
+			}
+		}
+		return gained > 0 && t.CrowdsOut(g, gpus(gained), loss, earlier)
+	})
+}
+
 // ExceededOnNode returns the limit for the model of a node that one more pod would exceed there, or nil if there is none.
 func (a *Accounts) ExceededOnNode(g *gang.Info, p *snapshot.Pod, n *snapshot.Node) *queue.Exceeded {
 	return a.exceededOn(g, n.GPUModel, p.RequestOn(n).MilliGPU, queue.Allocated)

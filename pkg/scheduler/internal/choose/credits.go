@@ -21,14 +21,14 @@ func (pr *Promises) endCredits(found *facts.Result) {
 	item, g := found.Item, found.Item.Gang
 	isNewWork := pr.isNewWork(item)
 	hasCredit := len(pr.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0 && !pr.needsTakenRoom(item)
-	if hasOwnRoom := g.RestartOf != nil || hasCredit; hasOwnRoom && !isNewWork {
-		return
-	}
+	hasOwnRoom := (g.RestartOf != nil || hasCredit) && !isNewWork
+	// Other work may have a credit of its own against the scaling limits.
+	checksScaling := isNewWork && pr.Market != nil
 	var earlier []snapshot.Loss
 	isCrowdedOut := func(loss snapshot.Loss) bool {
-		// Other work may have a credit of its own against the scaling limits.
-		checksScaling := isNewWork && pr.Market != nil
-		return pr.Queues.CrowdsOut(item, loss, earlier) || (checksScaling && pr.Market.Limits.CrowdsOutOfQueue(g.Queue, found.Placed, loss, earlier))
+		return (!hasOwnRoom && pr.Queues.CrowdsOut(g, item.Request, loss, earlier)) ||
+			pr.Quotas.CrowdsOutOfModel(item, loss, earlier) ||
+			(checksScaling && pr.Market.Limits.CrowdsOutOfQueue(g.Queue, found.Placed, loss, earlier))
 	}
 	for _, l := range pr.lost {
 		if l.Workload != g.ReplacedBy() {
