@@ -52,8 +52,9 @@ func withConfined(d demand, demands []demand) demand {
 // lackingRoom returns the limits of the models of a demand if they have too little room together, and nil otherwise.
 func (a *Accounts) lackingRoom(g *gang.Info, d demand, usage queue.Usage) (limits []*queue.Exceeded) {
 	milliGPU, room := d.milliGPU, int64(0)
+	mayBeRestored := func(named string) bool { return a.formerGPUs(g, named) > 0 } // ExceededOnNode checks the amount.
 	for _, model := range d.models {
-		limit := a.exceededOn(g, model, milliGPU, usage)
+		limit := a.exceededOn(g, model, milliGPU, usage, mayBeRestored)
 		if limit == nil {
 			return nil
 		}
@@ -74,10 +75,11 @@ func (a *Accounts) lackingRoom(g *gang.Info, d demand, usage queue.Usage) (limit
 	return limits
 }
 
-// exceededOn returns the limit that thousandths of GPUs of a node's model would exceed, or nil if there is none.
-func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage queue.Usage) *queue.Exceeded {
+// exceededOn returns the limit that thousandths of GPUs of a node's model would exceed, or nil if there is none. A gang that gets its
+// lost pods back despite its queue may exceed the limit for a model if it only gets what it had there.
+func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage queue.Usage, isRestored func(named string) bool) *queue.Exceeded {
 	for t := range a.treesOf(model) {
-		if g.Place.DespiteQueue && a.losses[g.ReplacedBy()].GPUsOfModel(t.Model) > 0 { // It gets no more than it had.
+		if g.Place.DespiteQueue && isRestored(t.Model) {
 			continue
 		}
 		if limit := a.exceededIn(t, g, milliGPU, usage); limit != nil {
@@ -85,6 +87,25 @@ func (a *Accounts) exceededOn(g *gang.Info, model string, milliGPU int64, usage 
 		}
 	}
 	return nil
+}
+
+// formerGPUs returns the thousandths of GPUs of a model that a gang has lost, or would give up for a restart.
+func (a *Accounts) formerGPUs(g *gang.Info, named string) int64 {
+	former := a.losses[g.ReplacedBy()].Untaken().GPUsOfModel(named)
+	if original := a.gangs[gang.OriginalID(g.ID)]; original != nil && original.ID != g.ID {
+		former += snapshot.GPUsOfModel(original.Running, named)
+	}
+	return former
+}
+
+// placedGPUs returns the thousandths of GPUs of a model that this decision has given to a gang.
+func (a *Accounts) placedGPUs(g *gang.Info, named string) (milliGPU int64) {
+	for _, c := range a.nodes.PlacedSince(0, g.ID) {
+		if snapshot.IsModel(c.Node.GPUModel, named) {
+			milliGPU += c.Pod.RequestOn(c.Node).MilliGPU
+		}
+	}
+	return milliGPU
 }
 
 func (a *Accounts) exceededIn(t *queue.Tree, g *gang.Info, milliGPU int64, usage queue.Usage) *queue.Exceeded {
@@ -136,7 +157,9 @@ func (a *Accounts) CrowdsOutOfModel(item *queue.Item, loss snapshot.Loss, earlie
 
 // ExceededOnNode returns the limit for the model of a node that one more pod would exceed there, or nil if there is none.
 func (a *Accounts) ExceededOnNode(g *gang.Info, p *snapshot.Pod, n *snapshot.Node) *queue.Exceeded {
-	return a.exceededOn(g, n.GPUModel, p.RequestOn(n).MilliGPU, queue.Allocated)
+	milliGPU := p.RequestOn(n).MilliGPU
+	isRestored := func(named string) bool { return a.placedGPUs(g, named)+milliGPU <= a.formerGPUs(g, named) }
+	return a.exceededOn(g, n.GPUModel, milliGPU, queue.Allocated, isRestored)
 }
 
 // Refusal implements placement.ModelQuotas. Workloads of other teams may share the text, so it names no queue.
