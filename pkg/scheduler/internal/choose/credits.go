@@ -22,8 +22,8 @@ func (pr *Promises) endCredits(found *facts.Result) {
 	isNewWork := pr.isNewWork(item)
 	hasCredit := len(pr.Snapshot.Losses[g.ReplacedBy()].Untaken().Pods) > 0 && !pr.needsTakenRoom(item)
 	hasOwnRoom := (g.RestartOf != nil || hasCredit) && !isNewWork
-	// Other work may have a credit of its own against the scaling limits.
-	checksScaling := isNewWork && pr.Market != nil
+	// The nodes that were bought or vacated for an item have already counted against the scaling limits, but a further purchase has not.
+	checksScaling := pr.Market != nil && !hasOwnRoom && (isNewWork || found.Purchase != nil)
 	var earlier []snapshot.Loss
 	isCrowdedOut := func(loss snapshot.Loss) bool {
 		return (!hasOwnRoom && pr.Queues.CrowdsOut(g, item.Request, loss, earlier)) ||
