@@ -17,7 +17,8 @@ def main() -> None:
     print(f"run {run}: arguments {json.dumps(sys.argv[2:], separators=(',', ':'), ensure_ascii=False)}")
     files = sorted(path.name for path in Path().iterdir() if path.name != "__pycache__")
     print(f"run {run}: files {files}")
-    print(f"run {run}:", ray.get(ray.remote(num_gpus=1)(steps.describe_worker).remote()))
+    trainer = ray.remote(num_gpus=1)(steps.Trainer).remote()
+    print(f"run {run}:", ray.get(trainer.describe.remote()))
     while run == 1:
         signal.pause()
 
