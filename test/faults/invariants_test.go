@@ -84,6 +84,16 @@ func (w *world) countCall(key string) {
 // maxEvictions is how often a gang may be evicted in a run.
 const maxEvictions = 15
 
+// notePreemption records that capmgr asks for the eviction of a pod, which may be nil. capmgr saves a preemption before it evicts, so the
+// gang counts as preempted even if a crash keeps the request from arriving.
+func (w *world) notePreemption(p *corev1.Pod) {
+	for _, g := range w.gangs() {
+		if p != nil && g.name == gangNameOf(p) {
+			w.preempted[g.uid] = true
+		}
+	}
+}
+
 // checkEvict checks that a gang may be evicted, and counts its evictions.
 func (w *world) checkEvict(p *corev1.Pod) {
 	w.recordEviction(queueOf(p))
@@ -92,7 +102,6 @@ func (w *world) checkEvict(p *corev1.Pod) {
 			continue
 		}
 		w.checkGain(g, p)
-		w.preempted[g.uid] = true
 		delete(w.mostHeld, g.uid) // The victim of a preemption keeps no place.
 		if g.nonPreemptible && !g.suspended && g.isComplete() && !w.isInterrupted(g) && !w.isMove(g, p) {
 			w.violation("evicted %s of %s, which is not preemptible", p.Name, g.name)

@@ -113,6 +113,7 @@ func (a podAPI) Delete(ctx context.Context, name string, o metav1.DeleteOptions)
 
 func (a podAPI) evict(ctx context.Context, name string, o metav1.DeleteOptions, respectsBudgets bool) error {
 	w := a.l.w
+	w.locked(func() { w.notePreemption(w.pods.get(a.namespace + "/" + name)) })
 	return a.l.callAPI(ctx, "evict "+name, true, nil, a.l.locked(func() error {
 		p := w.pods.get(a.namespace + "/" + name)
 		switch {

@@ -123,7 +123,7 @@ type world struct {
 
 	countedOnOtherNodes map[types.UID]bool  // These gangs have bought nodes for only some of their workers.
 	mostHeld            map[types.UID]int64 // This has the most GPUs, in thousandths, that each gang has held.
-	// preempted has the gangs of which capmgr has evicted a pod.
+	// preempted has the gangs of which capmgr has tried to evict a pod.
 	preempted  map[types.UID]bool
 	keptPlaces map[types.UID]int64 // see noteKeptPlaces
 
