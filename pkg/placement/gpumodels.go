@@ -18,6 +18,8 @@ type ModelQuotas interface {
 	CountEviction(p *snapshot.Pod, sign int64)
 	// Refusal says why the queue of a gang has no room for a pod on the model of a node. It returns "" if it has.
 	Refusal(g *snapshot.Gang, p *snapshot.Pod, n *snapshot.Node) string
+	// MayUseUp reports whether some pods of a gang may use up the room in a model before all of them have a node.
+	MayUseUp(g *gang.Info, pods []*snapshot.Pod) bool
 }
 
 // findGPUModels lists the models of the nodes that exist or can be bought.
@@ -129,6 +131,11 @@ func (m *Model) ModelRefusal(g *gang.Info, p *snapshot.Pod, n *snapshot.Node) (r
 	}
 	m.hasWithheld = m.hasWithheld || reason != ""
 	return reason
+}
+
+// MayUseUpModel reports whether a GPU model that is open to the first of some pods may be refused to a later one.
+func (m *Model) MayUseUpModel(g *gang.Info, pods []*snapshot.Pod) bool {
+	return m.ModelQuotas != nil && len(pods) > 1 && m.ModelQuotas.MayUseUp(g, pods)
 }
 
 func (m *Model) countPlacement(p *snapshot.Pod, n *Node, sign int64) {

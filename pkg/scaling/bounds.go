@@ -64,10 +64,10 @@ func (b *buyer) cannotServe(pods []*snapshot.Pod, s *placement.Search) bool {
 	return !b.overrides && !b.addOffers(b.ceilingFor(pods[0]), pods[0], count)
 }
 
-// hasOneSetback reports whether all attempts that fail for some pods would give the same reason. Otherwise, the status blames the role
-// that has stopped the furthest attempt, so an attempt must not be cut short while it can still buy a node.
+// hasOneSetback reports whether all attempts that fail for some independent pods would give the same reason. Otherwise, the status blames
+// the role that has stopped the furthest attempt, so an attempt must not be cut short while it can still buy a node.
 func (p *Purchase) hasOneSetback(pods []*snapshot.Pod) bool {
-	if len(pods) == 0 || p.gang.RequiresDomain() || p.Nodes.DependsOnOthers(pods...) {
+	if len(pods) == 0 || p.gang.RequiresDomain() {
 		return false
 	}
 	others, hasGPUs := pods[placement.CountAlike(pods):], func(pod *snapshot.Pod) bool { return pod.Request.MilliGPU > 0 }
@@ -77,9 +77,9 @@ func (p *Purchase) hasOneSetback(pods []*snapshot.Pod) bool {
 // needingNewNodes returns how many of some pods need new nodes at least, given that the first one fits on no node.
 //
 // The equal pods behind it fit on none either. That does not hold if victims may make room for them, if a thorough search has only passed
-// over a node, or if their nodes depend on the pods before them, through a filter or through a credit.
+// over a node, or if their nodes depend on the pods before them, through a filter, the limit for a GPU model or a credit.
 func (b *buyer) needingNewNodes(pods []*snapshot.Pod, s *placement.Search) int {
-	if len(pods) == 1 || len(s.Suppliers) > 1 || s.IsThorough() || s.Pinned != nil || b.Nodes.DependsOnOthers(b.pods...) {
+	if len(pods) == 1 || len(s.Suppliers) > 1 || s.IsThorough() || s.Pinned != nil || b.dependsOnOthers {
 		return 1
 	}
 	if starts := b.startsOfWork(); starts != nil && starts.MayGoBeyond(placement.Arrival{Pod: pods[0], Gang: b.gang, Together: b.pods}) {

@@ -32,7 +32,8 @@ func (p *Purchase) newBuyer(pods []*snapshot.Pod) *buyer {
 		Purchase: p, pods: pods, began: len(p.Nodes.Changes), choices: p.choices(),
 		setbacks: map[role]*setback{}, shared: map[role][]string{}, orders: map[lack][]*choice{},
 	}
-	b.hasOneSetback = p.hasOneSetback(pods)
+	b.dependsOnOthers = p.Nodes.DependsOnOthers(pods...) || p.Nodes.MayUseUpModel(p.gang, pods)
+	b.hasOneSetback = !b.dependsOnOthers && p.hasOneSetback(pods)
 	b.isElastic = len(pods) > 0 && !slices.Contains(p.gang.Missing, pods[0])
 	if p.takesTurns(pods) {
 		b.choices = slices.Clone(b.choices)
@@ -73,6 +74,9 @@ type buyer struct {
 	pods []*snapshot.Pod
 	// isElastic is true if the pods are beyond the minimum of their gang.
 	isElastic bool
+	// dependsOnOthers is true if the pods that are placed first may keep later ones off a node, through a filter or the limit for a GPU
+	// model. Counting then does not show what a search would run into.
+	dependsOnOthers bool
 	// isHopeless is true if the placement is known to fail, and only has to find out why. See also the method hasOneSetback.
 	isHopeless, hasOneSetback bool
 	// began is the number of changes in the model when the placement began.

@@ -162,6 +162,18 @@ func (a *Accounts) ExceededOnNode(g *gang.Info, p *snapshot.Pod, n *snapshot.Nod
 	return a.exceededOn(g, n.GPUModel, milliGPU, queue.Allocated, isRestored)
 }
 
+// MayUseUp implements placement.ModelQuotas.
+func (a *Accounts) MayUseUp(g *gang.Info, pods []*snapshot.Pod) bool {
+	var most int64
+	for _, p := range pods {
+		most += p.RequestOn(&snapshot.Node{}).MilliGPU // Without a known size, a request for GPU memory counts as whole GPUs.
+	}
+	return most > 0 && slices.ContainsFunc(a.queues.Models, func(t *queue.Tree) bool {
+		hasRoomFor := func(milliGPU int64) bool { return a.exceededIn(t, g, milliGPU, queue.Allocated) == nil }
+		return !hasRoomFor(most) && (hasRoomFor(1) || g.Place.DespiteQueue)
+	})
+}
+
 // Refusal implements placement.ModelQuotas. Workloads of other teams may share the text, so it names no queue.
 func (a *Accounts) Refusal(g *snapshot.Gang, p *snapshot.Pod, n *snapshot.Node) string {
 	switch limit := a.ExceededOnNode(&gang.Info{Gang: g}, p, n); {
