@@ -8,6 +8,7 @@ import (
 	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	"k8s.io/utils/ptr"
 
+	"github.com/capmgr/capmgr/api/v1alpha1"
 	"github.com/capmgr/capmgr/pkg/simulate/store"
 )
 
@@ -38,8 +39,7 @@ func (d *decision) mayCauseOutage(v victim) bool {
 	g := v.gang
 	switch {
 	case g.isRayService():
-		isEmptied := func(r *role) bool { return len(r.running) > 0 && len(without(r.running, v.pods)) == 0 }
-		return g.upgrades == nil && (v.stopsGang() || slices.ContainsFunc(g.roles, isEmptied))
+		return v.takesDownRayService()
 	case !g.isReplica() || !v.stopsGang():
 		return false
 	}
@@ -47,6 +47,18 @@ func (d *decision) mayCauseOutage(v victim) bool {
 	return !slices.ContainsFunc(d.gangs, func(o *gang) bool {
 		return o != g && o.workload == g.workload && d.staysWhole(o) && !o.firstPodCreated().After(g.firstPodCreated())
 	})
+}
+
+// takesDownRayService reports whether a victim has the minimum of a serving cluster, or the last worker of one of its groups.
+func (v victim) takesDownRayService() bool {
+	g := v.gang
+	isEmptied := func(r *role) bool { return len(r.running) > 0 && len(without(r.running, v.pods)) == 0 }
+	return g.isRayService() && g.upgrades == nil && (v.stopsGang() || slices.ContainsFunc(g.roles, isEmptied))
+}
+
+// namesNoClass reports whether the owner of a gang has chosen neither its priority nor its preemptibility.
+func (g *gang) namesNoClass() bool {
+	return g.labels[v1alpha1.PriorityClassLabel] == "" && g.labels[v1alpha1.PreemptibilityLabel] == ""
 }
 
 func (g *gang) firstPodCreated() time.Time { return g.running()[0].object.CreationTimestamp.Time }

@@ -81,7 +81,7 @@ func (c *cluster) mayEvict(g *gang, pods []*pod, victims []victim) bool {
 			return false
 		}
 		if v.gang.queue == g.queue {
-			if v.gang.priority >= g.priority {
+			if v.gang.priority >= g.priority || (v.gang.namesNoClass() && v.takesDownRayService()) {
 				return false
 			}
 		} else if !c.mayReclaim(g, pods, v, victims) {
