@@ -20,9 +20,18 @@ type Activity struct {
 	RayIsIdle, GPUsAreUnused bool
 	// IsFragile is true if the Ray program may not survive the loss of a worker.
 	IsFragile bool
+	// HasAnswered is true if the Ray head has ever said what runs there.
+	HasAnswered bool
 	// HasDriver is true while a program is connected to the Ray cluster.
 	HasDriver       bool
 	LastDriverEnded time.Time
+}
+
+// survivesLossOfWorkers reports whether a gang has no Ray program that may need every worker.
+func (c *cluster) survivesLossOfWorkers(g *gang) bool {
+	activity := c.activityOf(g.name)
+	hasProgramEnded := g.kind == "RayCluster" && activity.RayIsIdle && !activity.HasDriver
+	return !g.isFragile || hasProgramEnded
 }
 
 // notice is how long in advance the owner of a workload must be warned before its GPUs are reclaimed.

@@ -252,7 +252,7 @@ func (j *Judge) CheckRest(p *plan.Plan) error {
 	}
 	for _, g := range c.gangs {
 		status := g.statusIn(p)
-		if missing := g.missing(); len(missing) > 0 && status != nil && status.Reason == plan.Running {
+		if missing := g.missing(); len(missing) > 0 && status != nil && status.Reason == plan.Running && !c.goesOnWithoutLostWorkers(g) {
 			c.violated(TrueStatus, "Running without the minimum", "%s lacks %s", g, podNames(missing))
 		}
 		c.checkStarts(g)
@@ -261,6 +261,21 @@ func (j *Judge) CheckRest(p *plan.Plan) error {
 	}
 	c.checkEmptyNodes(p, c.history.lastUsed)
 	return nil
+}
+
+// goesOnWithoutLostWorkers reports whether a gang lacks only workers that it has lost, and its Ray program is known to work without them.
+// Such a gang counts as running, but must still get these workers back if it can.
+func (c *cluster) goesOnWithoutLostWorkers(g *gang) bool {
+	if !strings.HasPrefix(g.kind, "Ray") || g.isRayService() || len(g.roles[0].running) == 0 {
+		return false
+	}
+	isReplacement := func(p *pod) bool {
+		return slices.ContainsFunc(g.running(), func(o *pod) bool { return o.boundAt().Before(p.object.CreationTimestamp.Time) })
+	}
+	neverHadMinimum := func(r *role) bool {
+		return len(r.running) < r.minimum && !slices.ContainsFunc(r.pending, isReplacement)
+	}
+	return c.activityOf(g.name).HasAnswered && c.survivesLossOfWorkers(g) && !slices.ContainsFunc(g.roles, neverHadMinimum)
 }
 
 // demand returns a question for the nodes that some pods of a gang may certainly use or buy.

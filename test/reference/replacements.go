@@ -59,9 +59,7 @@ func (d *decision) checkMove(s plan.Evict, v victim) {
 	if slices.ContainsFunc(v.pods, func(p *pod) bool { return d.isEnding(p.node) }) {
 		return
 	}
-	activity := d.activityOf(g.name)
-	hasProgramEnded := g.kind == "RayCluster" && activity.RayIsIdle && !activity.HasDriver
-	losesOnlyTasks := !s.Whole && (!g.isFragile || hasProgramEnded)
+	losesOnlyTasks := !s.Whole && d.survivesLossOfWorkers(g)
 	switch {
 	case g.isRayService() || g.isReplica():
 		if !d.keepsServing(g) {

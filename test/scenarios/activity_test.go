@@ -69,6 +69,10 @@ func (a activity) began(holds func(activity) bool) time.Time {
 
 func (a activity) hasNoTasks() bool { return !a.headBusy && !a.workersBusy }
 
+func (a activity) hasAnswered() bool {
+	return !a.isSilent || (a.before != nil && a.before.hasAnswered())
+}
+
 // lastDriverEnded returns zero if no driver has ended.
 func (a activity) lastDriverEnded() time.Time {
 	for ; a.before != nil; a = *a.before {
@@ -153,6 +157,7 @@ func (s *scenario) trueActivity(name string) reference.Activity {
 		GPUsAreUnused:   s.hasAgent && !a.usesGPUs,
 		HasDriver:       a.driverIn != "",
 		IsFragile:       a.wasFragile(),
+		HasAnswered:     a.hasAnswered(),
 		LastDriverEnded: a.lastDriverEnded(),
 	}
 }
