@@ -107,8 +107,12 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 	}
 	// The pods that other queues have started at the same time may have come before the step, or after it.
 	newOfOthers := only(j.now.pods, func(p *pod) bool { return p.isNew && !j.now.isIn(p.queue, l.queue) })
-	if j.addsNothing(l, s, nil) || j.addsNothing(l, s, newOfOthers) {
-		return true
+	// A queue is about to pay the share of their terminating pods too, with or without the step.
+	leaving := only(j.now.pods, func(p *pod) bool { return p.leavesInTime(j.now.Now) && !j.now.isIn(p.queue, l.queue) })
+	for _, leftOut := range [][]*pod{nil, newOfOthers, leaving, slices.Concat(newOfOthers, leaving)} {
+		if j.addsNothing(l, s, leftOut) {
+			return true
+		}
 	}
 	with, without := j.charges(l.queue, []*step{s}, nil), j.charges(l.queue, nil, nil)
 	for _, r := range j.now.requests {
@@ -125,6 +129,11 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 // addsNothing reports whether a queue pays no more with a step than without it, if some pods are left out.
 func (j *Limits) addsNothing(l limit, s *step, leftOut []*pod) bool {
 	return l.sum(j.charges(l.queue, []*step{s}, leftOut)) <= l.sum(j.charges(l.queue, nil, leftOut))+rounding
+}
+
+// leavesInTime reports whether a pod is terminating, and is not stuck.
+func (p *pod) leavesInTime(now time.Time) bool {
+	return p.isLeaving && (p.DeletionTimestamp == nil || now.Sub(p.DeletionTimestamp.Time) < time.Minute)
 }
 
 // mayStart reports whether pods use only nodes that are paid for anyway, or whether capmgr has bought nodes or stopped victims for them.

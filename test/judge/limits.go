@@ -215,8 +215,8 @@ func (j *Limits) charges(queue string, steps []*step, gone []*pod) (all []charge
 		all = append(all, v.ordered(r)...)
 	}
 	isOfOthers := func(p *pod) bool {
-		comesLater := p.isNew && slices.Contains(gone, p)
-		return !v.isIn(p.queue, queue) && !comesLater
+		isAbsent := (p.isNew || p.isLeaving) && slices.Contains(gone, p)
+		return !v.isIn(p.queue, queue) && !isAbsent
 	}
 	pays := func(p *pod) bool {
 		hasStarted := !p.isNew || slices.ContainsFunc(steps, func(s *step) bool { return slices.Contains(s.pods, p) })
