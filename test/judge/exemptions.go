@@ -126,9 +126,26 @@ func (j *Limits) isExempt(l limit, s *step) bool {
 	return addsNoMore(l.measure) || j.restoresLoss(s) && addsNoMore(dollars) || j.helpsRunningGPUs(s)
 }
 
-// addsNothing reports whether a queue pays no more with a step than without it, if some pods are left out.
+// addsNothing reports whether a queue pays no more with a step than without it, if some pods are left out. Without it, its victims would run.
 func (j *Limits) addsNothing(l limit, s *step, leftOut []*pod) bool {
-	return l.sum(j.charges(l.queue, []*step{s}, leftOut)) <= l.sum(j.charges(l.queue, nil, leftOut))+rounding
+	return l.sum(j.charges(l.queue, []*step{s}, leftOut)) <= l.sum(j.charges(l.queue, nil, leftOut))+j.savedByVictims(l, s)+rounding
+}
+
+// savedByVictims returns how much less a queue pays because capmgr is stopping work of the step's queue that the step outranks.
+func (j *Limits) savedByVictims(l limit, s *step) (saved float64) {
+	isVictim := func(p *pod) bool {
+		outranksIt := func(own *pod) bool { return own.priority() > p.priority() }
+		isItsStop := func(stop *loss) bool {
+			return stop.UID == p.UID && stop.isByCapmgr && !stop.isReplaced && !s.pods[0].workload.GetCreationTimestamp().After(stop.from.Now)
+		}
+		return p.isLeaving && p.queue == s.queue && slices.ContainsFunc(s.pods, outranksIt) && slices.ContainsFunc(j.losses, isItsStop)
+	}
+	stays := func(p *pod) bool { return p.runs() && j.now.isIn(p.queue, l.queue) }
+	wouldStay := func(p *pod) bool { return stays(p) || isVictim(p) }
+	for _, m := range j.now.machines {
+		saved += l.measure(m.chargeFor(wouldStay, (*pod).runs, m.staysAnyway)) - l.measure(m.chargeFor(stays, (*pod).runs, m.staysAnyway))
+	}
+	return saved
 }
 
 // leavesInTime reports whether a pod is terminating, and is not stuck.

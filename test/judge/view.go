@@ -204,6 +204,8 @@ func (p *pod) priorityClass() string {
 	return cmp.Or(p.workload.GetLabels()[v1alpha1.PriorityClassLabel], p.Labels[v1alpha1.PriorityClassLabel], p.Spec.PriorityClassName)
 }
 
+func (p *pod) priority() int { return cmp.Or(priorities[p.priorityClass()], defaultPriority) }
+
 func (p *pod) isBound() bool { return p.Spec.NodeName != "" }
 
 func (p *pod) runs() bool { return p.isBound() && !p.isLeaving }
