@@ -32,6 +32,8 @@ type stop struct {
 	awaited []*workload
 	// started has the pods with GPUs that each workload has started since.
 	started map[*workload][]*pod
+	// ordered has the nodes of each purchase that has been made for a preemptor since.
+	ordered [][]charge
 	// wasKeptWaiting is true if the victim has not started again at once.
 	wasKeptWaiting bool
 	// isForced is true if the victim had lost a node, or was losing one. Such a stop is not judged, but may turn out to be a preemption.
@@ -92,6 +94,7 @@ func (j *Guarantees) followStops(steps []*step) {
 				w := j.workloadOf(pods[0])
 				s.started[w] = append(s.started[w], pods...)
 			}
+			s.notePurchases(step, j.now)
 		}
 		s.wasKeptWaiting = s.wasKeptWaiting || age >= handoverTime && !s.isBack()
 		if s.isPreemption() || j.wasUnlucky(s) {
@@ -103,6 +106,16 @@ func (j *Guarantees) followStops(steps []*step) {
 		}
 		return isOver
 	})
+}
+
+// notePurchases keeps the nodes that a step orders for a preemptor.
+func (s *stop) notePurchases(step *step, now *view) {
+	isBuyer := func(w *workload) bool { return w.Object != nil && w.GetUID() == step.workload }
+	if len(step.requests) > 0 && slices.ContainsFunc(s.preemptors, isBuyer) {
+		for _, r := range step.requests {
+			s.ordered = append(s.ordered, now.ordered(r))
+		}
+	}
 }
 
 func (s *stop) startedBy(workloads []*workload) (pods []*pod) {
@@ -136,22 +149,35 @@ func (s *stop) lackedRoomFor(pods []*pod) bool {
 	})
 }
 
-// lackedRoomForNodesOf reports whether a limit of the cluster had no room for the new nodes of some pods when the victim was stopped. Empty
-// nodes do not count, because they could have been terminated instead.
+// lackedRoomForNodesOf is lackedRoomForNodes for the new nodes of some pods.
 func (s *stop) lackedRoomForNodesOf(pods []*pod) bool {
-	var used, bought []charge
-	for _, m := range only(s.before.machines, func(m *machine) bool { return len(m.pods) > 0 || m.request != nil }) {
-		used = append(used, m.whole())
-	}
+	var bought []charge
 	isCounted := map[string]bool{}
 	for _, p := range only(pods, s.isOnNewNode) {
 		if !isCounted[p.machine.ID] {
 			isCounted[p.machine.ID], bought = true, append(bought, p.machine.whole())
 		}
 	}
+	return s.lackedRoomForNodes(bought)
+}
+
+// lackedRoomForNodes reports whether a limit of the cluster had no room for some new nodes when the victim was stopped. Empty nodes do not
+// count, because they could have been terminated instead.
+func (s *stop) lackedRoomForNodes(bought []charge) bool {
+	var used []charge
+	for _, m := range only(s.before.machines, func(m *machine) bool { return len(m.pods) > 0 || m.request != nil }) {
+		used = append(used, m.whole())
+	}
 	return slices.ContainsFunc(s.before.clusterLimits(), func(l limit) bool {
 		return l.sum(bought) > 0 && l.sum(used)+l.sum(bought) > l.most+rounding
 	})
+}
+
+// wasExchange reports whether a node of the victim has been terminated, and a preemptor has ordered nodes for which there had been no room.
+// The stop was then needed even if these nodes never came, and the preemptor has started elsewhere.
+func (s *stop) wasExchange(now *view) bool {
+	hasLostNode := func(p *pod) bool { return p.machine != nil && now.machine(p.machine.ID) == nil }
+	return slices.ContainsFunc(s.pods, hasLostNode) && slices.ContainsFunc(s.ordered, s.lackedRoomForNodes)
 }
 
 func (s *stop) isOnNewNode(p *pod) bool {

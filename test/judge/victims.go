@@ -56,7 +56,8 @@ func (j *Guarantees) checkChoice(s *stop, takers []*workload) {
 	w := s.victim
 	takers = only(takers, func(taker *workload) bool { return len(s.started[taker]) > 0 })
 	own := s.after.queues[w.queue]
-	if !s.isWhole || own == nil || w.Object == nil || !w.isRayJob() || j.isIdle(w) || slices.ContainsFunc(s.startedBy(takers), s.isOnNewNode) {
+	wasForNewNodes := slices.ContainsFunc(s.startedBy(takers), s.isOnNewNode) || s.wasExchange(j.now)
+	if !s.isWhole || own == nil || w.Object == nil || !w.isRayJob() || j.isIdle(w) || wasForNewNodes {
 		return
 	}
 	isForOtherQueues := !slices.ContainsFunc(takers, func(taker *workload) bool { return taker.queue == w.queue })
