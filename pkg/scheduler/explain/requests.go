@@ -27,6 +27,8 @@ func (x *Explainer) Condition(cause facts.RequestCause, p *scaling.Progress, r *
 		return "NotNeeded", message.Plain("the workload no longer exists")
 	case facts.GangBlocked:
 		return "NotNeeded", message.Format("the gang does not start: %s", x.Text(r))
+	case facts.GangPreempted:
+		return "NotNeeded", message.Plain("the gang was preempted, and has to queue again")
 	case facts.NodesUnused:
 		return "NotNeeded", message.Plain("the gang did not use its nodes in time")
 	case facts.OwnerNeedsNodes:

@@ -64,6 +64,7 @@ const (
 	GangRuns
 	GangGone
 	GangBlocked // This cause comes with a Result.
+	GangPreempted
 	NodesUnused
 	OwnerNeedsNodes
 	RestTaken

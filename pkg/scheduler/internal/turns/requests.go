@@ -51,6 +51,8 @@ func (rq *requests) settleRequests() (complete []*snapshot.CapacityRequest) {
 			rq.updateRequest(b, plan.RequestReleased, facts.GangGone, nil)
 		case blocked != nil:
 			rq.updateRequest(b, plan.RequestReleased, facts.GangBlocked, blocked)
+		case g != nil && wasPreemptedSince(g, b.Created):
+			rq.updateRequest(b, plan.RequestReleased, facts.GangPreempted, nil)
 		case g != nil && g.HasMinimum && len(g.Elastic) == 0:
 			rq.updateRequest(b, plan.RequestReleased, facts.GangRuns, nil)
 		case len(progress.Lost) > 0:
@@ -79,6 +81,12 @@ func (rq *requests) settleRequests() (complete []*snapshot.CapacityRequest) {
 		return cmp.Compare(priorityOf(rq.Gangs[b.Gang]), priorityOf(rq.Gangs[a.Gang]))
 	})
 	return complete
+}
+
+// wasPreemptedSince reports whether a gang has been stopped for other work after a time, which is in whole seconds. Such a gang has to queue
+// again, so it keeps no claim to what was bought for it while it ran.
+func wasPreemptedSince(g *gang.Info, t time.Time) bool {
+	return g.PreemptedFor != "" && g.LostPods.At.Truncate(time.Second).After(t)
 }
 
 // noteFailure keeps the gangs that were waiting for the node groups of a failed request from buying until their back-off is known.
