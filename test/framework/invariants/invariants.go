@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	rayv1 "github.com/ray-project/kuberay/ray-operator/apis/ray/v1"
 	corev1 "k8s.io/api/core/v1"
 	resourcev1 "k8s.io/api/resource/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -143,8 +144,24 @@ func (w *objects) leavesTooLittle(r *v1alpha1.CapacityRequest, n *corev1.Node) b
 	if len(pending) == 0 && (isRunning || w.awaitsHungNode(r)) {
 		return false
 	}
+	if len(pending) == 0 {
+		pending = w.templatesOf(r)
+	}
 	needsGPUs := all.MilliGPU > 0 && slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.MilliGPU > 0 })
 	return !slices.ContainsFunc(pending, func(r snapshot.Resources) bool { return r.FitsIn(free) && (r.MilliGPU > 0 || !needsGPUs) })
+}
+
+// templatesOf returns what each kind of pod requests that the RayJob of a request creates when it is resumed. It is nil for other gangs.
+func (w *objects) templatesOf(r *v1alpha1.CapacityRequest) (requests []snapshot.Resources) {
+	job, _ := w.owners[r.Spec.Gang.UID].(*rayv1.RayJob)
+	if job == nil || !job.Spec.Suspend || job.Spec.RayClusterSpec == nil {
+		return nil
+	}
+	groups, _ := ray.Groups(&rayv1.RayCluster{Spec: *job.Spec.RayClusterSpec}, fit.Requests) // An invalid cluster keeps its whole node.
+	for _, g := range groups {
+		requests = append(requests, g.Request)
+	}
+	return requests
 }
 
 // awaitsHungNode reports whether the RayJob of a request has an old pod on a node that hangs. It cannot be resumed until that pod is gone.
