@@ -78,7 +78,8 @@ func (v *view) updateCanGoOn(d *appsv1.Deployment) bool {
 	replicas, pods := int(ptr.Deref(d.Spec.Replicas, 1)), only(v.pods, func(p *pod) bool { return p.belongsTo(d.UID) })
 	isUpdating := slices.ContainsFunc(pods, func(p *pod) bool { return p.controller != pods[0].controller })
 	hasRoom := func(p *pod) bool {
-		return p.isBound() && p.isOnSoundNode() && (p.machine == nil || !p.machine.IsOutdated)
+		leavesSpot := p.isLeaving && p.isOnSpotUnasked() // Its successor looks for an on-demand node.
+		return p.isBound() && p.isOnSoundNode() && !leavesSpot && (p.machine == nil || !p.machine.IsOutdated)
 	}
 	return isUpdating && d.Spec.Strategy.RollingUpdate == nil && replicas/4 > 0 && count(pods, hasRoom) >= replicas
 }
