@@ -191,7 +191,10 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 	for _, m := range s.before.models {
 		taken := total(only(s.started[taker], s.isOnItsNodes), m.gpusOf)
 		wasOwn := total(s.pods, m.gpusOf) > 0 && s.before.modelBorrowedBy(m, s.before.queues[w.queue]) <= rounding
-		if wasOwn && taken > 0 && !s.before.modelQuotasCover(m, s.before.branch(taker.queue, w.queue), taken) {
+		borrows := func(v *view, more float64) bool { return !v.modelQuotasCover(m, v.branch(taker.queue, w.queue), more) }
+		// The taker may have grown only after other work of its queue had ended.
+		hasBorrowed := slices.ContainsFunc(s.afterStarts[taker], func(v *view) bool { return borrows(v, 0) })
+		if wasOwn && taken > 0 && borrows(s.before, taken) && hasBorrowed {
 			j.violated(OwnQuota, "a borrower takes a model from its owner", "%s was stopped within the %s quota of queue %s, and %s has borrowed its GPUs",
 				w.GetName(), m.name, w.queue, taker.GetName())
 		}

@@ -34,6 +34,8 @@ type stop struct {
 	started map[*workload][]*pod
 	// ordered has the nodes of each purchase that has been made for a preemptor since.
 	ordered [][]charge
+	// afterStarts has the views after these starts.
+	afterStarts map[*workload][]*view
 	// wasKeptWaiting is true if the victim has not started again at once.
 	wasKeptWaiting bool
 	// isForced is true if the victim had lost a node, or was losing one. Such a stop is not judged, but may turn out to be a preemption.
@@ -59,6 +61,7 @@ func (j *Guarantees) noteStops() {
 		}
 		isWhole := !slices.ContainsFunc(w.pods, (*pod).runs)
 		s := &stop{victim: w, pods: pods, isWhole: isWhole, before: j.before, after: j.now, started: map[*workload][]*pod{}}
+		s.afterStarts = map[*workload][]*view{}
 		s.isForced = w.workingSince.IsZero() || slices.ContainsFunc(w.stopped, isLosingNode)
 		lost := total(only(j.now.stoppedSince(j.before), func(p *pod) bool { return p.queue == w.queue && !hasEnded(p.workload) }), gpusOf)
 		for _, other := range j.workloads {
@@ -92,7 +95,7 @@ func (j *Guarantees) followStops(steps []*step) {
 		for _, step := range steps {
 			if pods := only(step.pods, holdsGPUs); len(pods) > 0 && j.workloadOf(pods[0]) != nil && age <= handoverWithBoot {
 				w := j.workloadOf(pods[0])
-				s.started[w] = append(s.started[w], pods...)
+				s.started[w], s.afterStarts[w] = append(s.started[w], pods...), append(s.afterStarts[w], j.now)
 			}
 			s.notePurchases(step, j.now)
 		}

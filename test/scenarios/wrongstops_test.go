@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/capmgr/capmgr/pkg/model/plan"
@@ -89,4 +90,24 @@ func expectViolation(t *testing.T, s *scenario, rule string) {
 	if !slices.ContainsFunc(s.guarantees.Violations, func(v judge.Violation) bool { return v.Rule == rule }) {
 		t.Errorf("the judge does not find that %s in this history:\n%s", rule, s.guarantees.Timeline)
 	}
+}
+
+func TestJudgeObjectsIfABorrowerTakesAModel(t *testing.T) {
+	cluster := `nodes: [{name: node, cpu: 64, memory: 256Gi, gpus: 4, labels: {nvidia.com/gpu.product: NVIDIA-L4}}]
+queues: [{name: vision, quota: 0, gpuModels: "{L4: {quota: 4}}"}, {name: nlp, quota: 4}]
+rayJobs: [` + jobOf("train", "vision", 4) + "]"
+	s := story(t, "", cluster, "rayJobs: ["+jobOf("later", "nlp", 4)+"]", "judge-guarantees\nsubmit-jobs\npass 1h\ncreate later\npass 1m")
+	stopWhole(t, s, "train")
+	s.world.AsCapmgr(func() {
+		for _, p := range s.world.Pods() {
+			if strings.HasPrefix(p.Name, "later") {
+				p = p.DeepCopy()
+				p.Spec.NodeName = "node"
+				s.world.PutPod(p)
+			}
+		}
+	})
+	omitSteps[plan.Step](t, s)
+	play(t, s, "pass 1h")
+	expectViolation(t, s, "a borrower takes a model from its owner")
 }
