@@ -106,9 +106,11 @@ func (s *search) placeVictims() (ok bool, err error) {
 		if pods > maxRelocated {
 			return false, nil
 		}
-		ok, err := s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: (*placement.Node).RunsAnyway})
+		isDestination := s.destinationsOf(v)
+		runsAnyway := func(n *placement.Node) bool { return n.RunsAnyway() && (!n.IsVacant() || isDestination(n)) }
+		ok, err := s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: runsAnyway})
 		if !ok && err == nil {
-			ok, err = s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: s.destinationsOf(v)})
+			ok, err = s.PlaceAgain(v, placement.Search{UpTo: placement.Terminating, Accept: isDestination})
 		}
 		if !ok {
 			return false, err
