@@ -138,6 +138,10 @@ func (t *Tree) requestOf(loss snapshot.Loss) snapshot.Resources {
 	return snapshot.Resources{MilliGPU: loss.GPUsOfModel(t.Model)}
 }
 
+// unfinished returns what counts against the quota and the fair share of a queue. Finished work does not, because anybody may have its
+// capacity.
+func (q *Queue) unfinished() snapshot.Resources { return q.allocated.Sub(q.Finished) }
+
 // Within reports whether a queue stays within its fair share, and within its quota, when a request is added. It checks the queue and the
 // queues above it, up to but not including ancestor. If ancestor is nil, it checks all the way to the top.
 func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota bool) {
@@ -145,7 +149,7 @@ func (q *Queue) Within(request snapshot.Resources, ancestor *Queue) (fair, quota
 	for ; q != ancestor; q = q.Parent {
 		for d := range snapshot.NumDimensions {
 			if amount := d.Of(request); amount > 0 {
-				with := d.Of(q.allocated) + amount
+				with := d.Of(q.unfinished()) + amount
 				fair, quota = fair && with <= d.Of(q.Reclaims), quota && with <= q.Quota.Of(d)
 			}
 		}
@@ -176,7 +180,7 @@ func (q *Queue) Guarantees(request snapshot.Resources, ancestor *Queue) bool {
 // BorrowsGPUs reports whether a queue, or one between it and an ancestor, exceeds its GPU quota.
 func (q *Queue) BorrowsGPUs(ancestor *Queue) bool {
 	for ; q != ancestor; q = q.Parent {
-		if q.allocated.MilliGPU > q.Quota.Of(snapshot.GPU) {
+		if q.unfinished().MilliGPU > q.Quota.Of(snapshot.GPU) {
 			return true
 		}
 	}
@@ -186,7 +190,7 @@ func (q *Queue) BorrowsGPUs(ancestor *Queue) bool {
 // BeginsToBorrow reports whether a queue exceeds its GPU quota only with what the decision has given it.
 func (q *Queue) BeginsToBorrow() bool {
 	quota := q.Quota.Of(snapshot.GPU)
-	return q.Working().MilliGPU <= quota && q.allocated.MilliGPU-q.Finished.MilliGPU > quota
+	return q.Working().MilliGPU <= quota && q.unfinished().MilliGPU > quota
 }
 
 // HasFiniteQuotaFor reports whether somebody has set CPUs or memory aside for the work of a queue, including an additional request. The

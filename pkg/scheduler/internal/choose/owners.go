@@ -182,7 +182,6 @@ func (ch *Chooser) isOwner(item *queue.Item) bool {
 	defer ch.Journal.Rollback(ch.Journal.Checkpoint())
 	ch.Promises.Swap(item)
 	q := ch.Queues.Of(item.Gang.Queue)
-	ch.Queues.Release(item.Gang, q.Finished) // Anybody may have the capacity of finished work.
 	isWithinQuota := item.Request.MilliGPU > 0 && !item.Gang.LacksQuota && ch.Quotas.Guarantees(item, q.Parent)
 	return isWithinQuota && !ch.isServed(item) && ch.Rules.Blocked(item) == nil
 }
