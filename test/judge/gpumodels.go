@@ -188,6 +188,10 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 		return
 	}
 	taker := takers[0]
+	// If it needed the victim's room in a limit for pods on other nodes, its further pods may borrow what the stop has left free.
+	if elsewhere := slices.DeleteFunc(slices.Clone(s.started[taker]), s.isOnItsNodes); s.lackedRoomFor(elsewhere) {
+		return
+	}
 	for _, m := range s.before.models {
 		taken := total(only(s.started[taker], s.isOnItsNodes), m.gpusOf)
 		wasOwn := total(s.pods, m.gpusOf) > 0 && s.before.modelBorrowedBy(m, s.before.queues[w.queue]) <= rounding

@@ -54,10 +54,10 @@ func (s *search) modelRightsOver(v *Victim) (r modelRights) {
 		}
 		team := w.Tree.Of(theirs.Name)
 		r.teamOwns = r.teamOwns || (!s.needsOnlyTotal && !s.borrowsModel(team))
+		mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
 		if w.IsGuaranteed(own.Parent) {
-			mayGetOther := s.needsOnlyTotal && s.Quotas.ModelOf(s.Gang, s.Pods) == ""
 			r.isOwed = r.isOwed || (!mayGetOther && s.isOwedBy(w, theirs))
-		} else {
+		} else if !mayGetOther || s.needsNodesOfVictims {
 			_, other := queue.Branches(w.Queue, team)
 			r.isProtected = r.isProtected || !s.borrowsAll(team, lost) || !s.borrowsAll(other, lost) || team.HasInvalidModels()
 		}

@@ -5,17 +5,22 @@ import (
 	"slices"
 
 	"github.com/capmgr/capmgr/pkg/model/snapshot"
+	"github.com/capmgr/capmgr/pkg/placement"
 	"github.com/capmgr/capmgr/pkg/scheduler/queue"
 )
 
 // This file finds the victims that make room within the limits of Queues. It does not matter on which nodes they run.
 
-// evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible.
-func (s *search) evictForLimits() bool {
+// evictForLimits evicts victims until the preemptor fits within the limits of its queues, and reports whether that was possible. owners has
+// the victims that give up only their room, because their GPUs are within their quota for a model.
+func (s *search) evictForLimits() (owners []*Victim, ok bool) {
+	if s.moves() {
+		return nil, true
+	}
 	for {
 		exceeded := s.exceeded()
 		if exceeded == nil {
-			return true
+			return owners, true
 		}
 		victim := s.victimFor(exceeded)
 		if victim == nil && exceeded.Model != "" { // Room in another model may do as well.
@@ -24,11 +29,28 @@ func (s *search) evictForLimits() bool {
 			}
 		}
 		if victim == nil {
-			return false
+			return owners, false
+		}
+		if !victim.IsUnused() && s.modelRightsOver(victim).isProtected {
+			owners = append(owners, victim)
 		}
 		s.evict(victim)
 		s.hasEvictedForLimits = true
 	}
+}
+
+// withoutGPUsOf narrows the nodes that a search accepts to those on which none of some victims has GPUs. accept may be nil.
+func withoutGPUsOf(victims []*Victim, accept func(*placement.Node) bool) func(*placement.Node) bool {
+	if len(victims) == 0 {
+		return accept
+	}
+	isClosed := map[string]bool{}
+	for _, v := range victims {
+		for _, p := range v.Pods {
+			isClosed[p.Node] = isClosed[p.Node] || p.Request.MilliGPU > 0
+		}
+	}
+	return func(n *placement.Node) bool { return !isClosed[n.Name] && (accept == nil || accept(n)) }
 }
 
 // victimFor returns the cheapest victim that frees some of an exceeded limit, or nil if there is none. A queue that is above its share of

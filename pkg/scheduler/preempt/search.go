@@ -115,6 +115,8 @@ type search struct {
 
 	// needsOnlyTotal is true while victims are chosen for a limit on all GPUs. The preemptor need not get their model.
 	needsOnlyTotal bool
+	// needsNodesOfVictims is true once the preemptor has found no place without the nodes of a victim that owns their model.
+	needsNodesOfVictims bool
 
 	fullQueue *queue.Queue // The preemptor exceeded the limit of this queue when the search began. It may be nil.
 
@@ -271,9 +273,12 @@ func (s *search) run() (ok bool, err error) {
 	if s.mayStopWork {
 		search.Suppliers = append(slices.Clip(search.Suppliers), supplier{search: s})
 	}
-	for checkpoint := s.Journal.Checkpoint(); ; s.hasRegrets = false {
-		ok = s.moves() || s.evictForLimits()
+	for checkpoint, accept := s.Journal.Checkpoint(), search.Accept; ; s.hasRegrets = false {
+		var owners []*Victim
+		owners, ok = s.evictForLimits()
 		forLimits := s.victims
+		search.Accept = withoutGPUsOf(owners, accept)
+		s.Search.Accept = search.Accept
 		if ok {
 			ok, err = s.Nodes.Place(s.Pods, search)
 		}
@@ -282,6 +287,10 @@ func (s *search) run() (ok bool, err error) {
 		}
 		if ok || err != nil || len(forLimits) == 0 {
 			return ok, err
+		}
+		if len(owners) > 0 && !s.needsNodesOfVictims {
+			s.needsNodesOfVictims = true
+			continue
 		}
 		// The first victim for a limit may have used up the right to a larger one, which would have been enough.
 		isReclaimedPart := !forLimits[0].Whole && forLimits[0].Gang.Queue != s.Gang.Queue

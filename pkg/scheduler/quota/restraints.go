@@ -49,16 +49,18 @@ func (a *Accounts) RestraintsFor(item *queue.Item, isHeldBack bool) (restraints 
 	return restraints
 }
 
-// OffLimitedModels returns the restraint that keeps a gang off the models for which its queues have a limit, apart from some that it has
-// chosen. It returns false if there are no such models, or if the gang has chosen none.
-func (a *Accounts) OffLimitedModels(g *gang.Info, chosen []string) (Restraint, bool) {
+// OffOtherModels returns the restraint that keeps a gang from changing its mind, once it has chosen some models. A purchase frees it from
+// holds, so it must not change to a model whose limit may be held for another gang. A gang that has stopped work must not change to a
+// divided model, which its victims may own. OffOtherModels returns false if there is no such model, or if the gang has chosen none.
+func (a *Accounts) OffOtherModels(g *gang.Info, chosen []string) (Restraint, bool) {
 	r := Restraint{gang: g.ID}
 	for _, t := range a.queues.Models {
 		limited := t.ByName[g.Queue]
 		for limited != nil && limited.Limit.MilliGPU == snapshot.Unlimited {
 			limited = limited.Parent
 		}
-		if limited != nil && len(chosen) > 0 && !(demand{models: chosen}).accepts(t.Model) {
+		mayBelongToVictims := t.IsDivided && !g.VictimsEvictedAt.IsZero()
+		if (limited != nil || mayBelongToVictims) && len(chosen) > 0 && !(demand{models: chosen}).accepts(t.Model) {
 			r.avoided = append(r.avoided, t)
 		}
 	}

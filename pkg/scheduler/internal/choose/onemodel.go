@@ -13,8 +13,7 @@ import (
 
 // takeAnyModel is like take. If the models that the search prefers get the item nothing, it tries again with fewer.
 func (ch *Chooser) takeAnyModel(item *queue.Item, within rules.Scope) facts.Result {
-	// A purchase frees a gang from holds, but that must not let it change to a model whose limit is held for another gang.
-	if r, helps := ch.Quotas.OffLimitedModels(item.Gang, ch.boughtModels(item)); helps {
+	if r, helps := ch.Quotas.OffOtherModels(item.Gang, ch.chosenModels(item)); helps {
 		return ch.takeRestrained(item, within, r)
 	}
 	result := ch.takeUnmixed(item, within)
@@ -35,9 +34,11 @@ func (ch *Chooser) takeRestrained(item *queue.Item, within rules.Scope, r quota.
 	return ch.takeUnmixed(item, within)
 }
 
-// boughtModels returns the models of the nodes that are promised to a minimum with a purchase, or nil if any of its pods has none.
-func (ch *Chooser) boughtModels(item *queue.Item) (models []string) {
-	if !ch.Quotas.HasModels() || item.Unit != nil || !ch.Buyers[item.Gang.ID] {
+// chosenModels returns the models of the nodes that are promised to an item with a purchase or with victims, or nil if any of its pods has
+// no such node.
+func (ch *Chooser) chosenModels(item *queue.Item) (models []string) {
+	hasBought := item.Unit == nil && ch.Buyers[item.Gang.ID]
+	if !ch.Quotas.HasModels() || (!hasBought && item.Gang.VictimsEvictedAt.IsZero()) {
 		return nil
 	}
 	for _, p := range item.Pods {
