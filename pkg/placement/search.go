@@ -130,10 +130,16 @@ func (m *Model) PlaceSome(pods []*snapshot.Pod, s Search) (placed int, err error
 
 // HasGPUsFor reports whether all nodes together have enough free GPUs for some pods.
 func (m *Model) HasGPUsFor(pods []*snapshot.Pod, upTo Availability) bool {
-	missing := -m.GPUsFreeSoon
+	var milliGPU int64
 	for _, p := range pods {
-		missing += leastGPUs(p)
+		milliGPU += leastGPUs(p)
 	}
+	return m.HasGPUs(milliGPU, upTo)
+}
+
+// HasGPUs is like HasGPUsFor for some thousandths of GPUs.
+func (m *Model) HasGPUs(milliGPU int64, upTo Availability) bool {
+	missing := milliGPU - m.GPUsFreeSoon
 	for k := 0; missing > 0 && upTo >= Booting && k < len(m.sorted); k++ {
 		if b := m.sorted[k]; b.availability != Free {
 			missing -= b.freeGPUs

@@ -20,7 +20,8 @@ func (s *search) evictForLimits() (owners []*Victim, ok bool) {
 	for {
 		exceeded := s.exceeded()
 		if exceeded == nil {
-			return owners, true
+			s.spareSmallerVictims()
+			return slices.DeleteFunc(owners, func(v *Victim) bool { return !slices.Contains(s.victims, v) }), true
 		}
 		victim := s.victimFor(exceeded)
 		if victim == nil && exceeded.Model != "" { // Room in another model may do as well.
@@ -36,6 +37,24 @@ func (s *search) evictForLimits() (owners []*Victim, ok bool) {
 		}
 		s.evict(victim)
 		s.hasEvictedForLimits = true
+	}
+}
+
+// spareSmallerVictims takes back the victims that the last one has made needless for the limits. The preemptor would otherwise settle on
+// their nodes, and never find out that new or booting ones would do.
+func (s *search) spareSmallerVictims() {
+	if len(s.victims) < 2 {
+		return
+	}
+	last, rights := s.victims[len(s.victims)-1], s.rights()
+	for _, v := range slices.Backward(s.victims) {
+		if v.IsUnused() || v.Gang == last.Gang || v.Request.MilliGPU >= last.Request.MilliGPU {
+			continue
+		}
+		checkpoint := s.Journal.Checkpoint()
+		if s.takeBack(v); s.exceeded() != nil || s.rights() != rights {
+			s.Journal.Rollback(checkpoint)
+		}
 	}
 }
 

@@ -40,7 +40,7 @@ func (c Cluster) unmark(v *Victim) {
 func (s *search) spareUnneeded() error {
 	unused := s.unusedOnVacatedNodes()
 	for _, v := range slices.Backward(s.cheapestFirst(s.victims)) {
-		mayRearrange := len(s.Pods) > 1 && len(s.Pods) <= maxRearranged && v.Request.MilliGPU <= s.Nodes.GPUsFreeSoon
+		mayRearrange := len(s.Pods) > 1 && len(s.Pods) <= maxRearranged && s.Nodes.HasGPUs(v.Request.MilliGPU, s.Search.UpTo)
 		stopsAnyway := !v.Whole && slices.ContainsFunc(s.victims, func(o *Victim) bool { return o.Whole && o.Gang == v.Gang })
 		if stopsAnyway || (!mayRearrange && !v.Request.FitsIn(unused)) {
 			continue
