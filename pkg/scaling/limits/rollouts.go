@@ -25,6 +25,13 @@ func (s *Starts) predecessorsOf(g *gang.Info) []*gang.Info {
 	return old
 }
 
+// DenyCredit makes the moved pods of a gang count like new ones against the scaling limits. It must be called before they are placed.
+func (s *Starts) DenyCredit(moved *gang.Info) {
+	if s != nil {
+		s.predecessors[moved] = nil
+	}
+}
+
 // precedes reports whether a gang is among the predecessors of another one.
 func (s *Starts) precedes(g *snapshot.Gang, successor *gang.Info) bool {
 	return slices.ContainsFunc(s.predecessorsOf(successor), func(old *gang.Info) bool { return old.ID == g.ID })

@@ -132,6 +132,9 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 	if r.saving > 0 || !rn.Snapshot.IsSpot(r.node) { // Pods that already run on Spot nodes may have no choice.
 		rn.filter.ShunSpotForMove(item)
 	}
+	if rn.goesOnPaying(v.Gang.Queue, r) {
+		rn.Starts.DenyCredit(again)
+	}
 	purchase := rn.NewPurchase(again)
 	purchase.Replace(r.node, len(t.requests), r.saving > 0 || r.leavesSpot)
 	purchase.IsPatient = !r.isEnding && !purchase.IsRanked()
@@ -162,6 +165,15 @@ func (rn *renewer) placeSuccessors(r *renewal, parts []*preempt.Victim, t *trial
 	}
 	t.destinations = append(t.destinations, places)
 	return ""
+}
+
+// goesOnPaying reports whether a queue keeps work on the node of a renewal. That work takes over the share of the pods that leave, so a
+// credit for them would put the queue above its limits for good, and further with each replica that fills the gap and moves in turn.
+func (rn *renewer) goesOnPaying(queue string, r *renewal) bool {
+	return !r.isEnding && slices.ContainsFunc(r.node.Pods, func(p *snapshot.Pod) bool {
+		g := rn.Gangs[p.Gang]
+		return g != nil && g.Queue == queue && !p.BelongsToNode && !rn.leaves(p, r)
+	})
 }
 
 // placeOnExisting places an item without a purchase. The nodes that were bought for a renewal go first, so that it does not take the
