@@ -70,8 +70,12 @@ func (s *Starts) withStopped(g *gang.Info, loss snapshot.Loss) []snapshot.LostPo
 }
 
 // splitsRollout reports whether a new replica would keep a node of the old ones running, although it fits beside other new replicas at no
-// cost. The service would then pay for both nodes for good.
+// cost. The service would then pay for both nodes for good. A replica that moves is not new, and the place beside its relatives may be the
+// very one that it has to leave.
 func (s *Starts) splitsRollout(a placement.Arrival) bool {
+	if a.Gang.RestartOf != nil {
+		return false
+	}
 	stays := func(o occupant) bool { return !s.precedes(o.gang, a.Gang) && o.gang.ID != a.Gang.ID }
 	if len(s.predecessorsOf(a.Gang)) == 0 || !a.Gang.IsSinglePod() || slices.ContainsFunc(s.touch(a.Node.Node).staying, stays) {
 		return false
