@@ -39,7 +39,12 @@ var variants = map[string]func(scenario string) string{
 		// The reference does not model RayJobs, so only the expectations and the invariants are checked.
 		return strings.NewReplacer("rayClusters:", "rayJobs:", "raycluster/", "rayjob/", "\njudge\n", "\n").Replace(s)
 	},
-	"below-a-parent": func(s string) string { return queueLists.ReplaceAllStringFunc(s, addRootQueue) },
+	"below-a-parent": func(s string) string {
+		if strings.Contains(s, `"depth":`) { // It checks where the queues are in the tree.
+			return s
+		}
+		return queueLists.ReplaceAllStringFunc(s, addRootQueue)
+	},
 	"dra": func(s string) string {
 		if onlyDevicePlugins.MatchString(s) {
 			return s
