@@ -189,7 +189,7 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 	}
 	taker := takers[0]
 	// If it needed the victim's room in a limit for pods on other nodes, its further pods may borrow what the stop has left free.
-	if elsewhere := slices.DeleteFunc(slices.Clone(s.started[taker]), s.isOnItsNodes); s.lackedRoomFor(elsewhere) {
+	if elsewhere := slices.DeleteFunc(slices.Clone(s.started[taker]), s.isOnItsNodes); s.hadNoRoomBefore(elsewhere) {
 		return
 	}
 	for _, m := range s.before.models {
@@ -203,6 +203,15 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 				w.GetName(), m.name, w.queue, taker.GetName())
 		}
 	}
+}
+
+// hadNoRoomBefore is like lackedRoomFor, but leaves out the room that other victims of the same decision have made, because their turn may
+// have come later.
+func (s *stop) hadNoRoomBefore(pods []*pod) bool {
+	return slices.ContainsFunc(s.before.path(s.victim.queue), func(q *queuev2.Queue) bool {
+		added := total(only(pods, func(p *pod) bool { return s.before.isIn(p.queue, q.Name) }), gpusOf)
+		return added > 0 && s.before.workingIn(q.Name)+added > gpuLimitOf(q)
+	})
 }
 
 // keepsModelQuota reports whether a set of other victims would have left the victim's queue a quota for a model that the stop has taken.
