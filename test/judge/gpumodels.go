@@ -188,8 +188,8 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 		return
 	}
 	taker := takers[0]
-	// If it needed the victim's room in a limit for pods on other nodes, its further pods may borrow what the stop has left free.
-	if elsewhere := slices.DeleteFunc(slices.Clone(s.started[taker]), s.isOnItsNodes); s.hadNoRoomBefore(elsewhere) {
+	// If it needed the victim's room in a limit for pods on other GPUs, its further pods may borrow what the stop has left free.
+	if s.hadNoRoomBefore(only(s.started[taker], s.hadOtherGPUs)) {
 		return
 	}
 	for _, m := range s.before.models {
@@ -203,6 +203,14 @@ func (j *Guarantees) checkModelTaker(s *stop) {
 				w.GetName(), m.name, w.queue, taker.GetName())
 		}
 	}
+}
+
+// hadOtherGPUs reports whether a pod has started off the victim's nodes, or on a node that had enough free GPUs for it before the stop.
+func (s *stop) hadOtherGPUs(p *pod) bool {
+	used := total(only(s.before.pods, func(o *pod) bool { return o.Spec.NodeName == p.Spec.NodeName }), gpusOf)
+	return !s.isOnItsNodes(p) || slices.ContainsFunc(s.before.Nodes, func(n *corev1.Node) bool {
+		return n.Name == p.Spec.NodeName && used+gpusOf(p) <= gpusOfNode(n)
+	})
 }
 
 // hadNoRoomBefore is like lackedRoomFor, but leaves out the room that other victims of the same decision have made, because their turn may
