@@ -119,7 +119,7 @@ func (j *Guarantees) placeAfterLoss(w *workload, isByCapmgr bool) *place {
 func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 	k := slices.IndexFunc(j.workloads, func(other *workload) bool { return other.GetUID() == s.workload })
 	isOwnLoss := func(l *loss) bool { return l.belongsTo(s.workload) } // Replacements have no order among each other.
-	if k < 0 || s.workload == w.GetUID() || slices.ContainsFunc(j.limits.losses, isOwnLoss) {
+	if k < 0 || s.workload == w.GetUID() || slices.ContainsFunc(j.limits.losses, isOwnLoss) || j.hadBoughtBy(s, w.place.lostAt) {
 		return ""
 	}
 	if j.mayStop(j.workloads[k], 0, w, w.missing()) {
@@ -145,6 +145,19 @@ func (j *Guarantees) overtakes(s *step, w *workload, isServed bool) string {
 		}
 	}
 	return ""
+}
+
+// hadBoughtBy reports whether a step only starts pods, on nodes that were launched for its workload by some time.
+func (j *Guarantees) hadBoughtBy(s *step, t time.Time) bool {
+	wasBought := func(p *pod) bool {
+		if p.machine == nil {
+			return false
+		}
+		m := j.before.machine(p.machine.ID)
+		return m != nil && m.request != nil && m.request.workload == s.workload && !m.Launched.After(t)
+	}
+	pods := only(s.pods, holdsGPUs)
+	return len(s.requests) == 0 && len(pods) > 0 && count(pods, wasBought) == len(pods)
 }
 
 func (v *view) gpusIn(queue string) float64 {
