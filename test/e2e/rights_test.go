@@ -228,8 +228,12 @@ func (u *teamUser) plan(t *testing.T, p *corev1.Pod) string {
 func (s *teamsEnv) checkWithoutToken(t *testing.T, paths []string) {
 	u := &teamUser{env: s, browser: browserWith(t, "")}
 	methods := map[string]string{"/ui/overview.json": http.MethodGet, "/ui/trial": http.MethodPost}
-	for _, path := range paths {
-		methods[path], methods[strings.Replace(path, "/ui/", "/ui/events/", 1)] = http.MethodGet, http.MethodGet
+	// The pages link to the downloads only once the ledger has an entry.
+	for _, path := range slices.Concat(paths, []string{"/ui/spending/queues.csv"}) {
+		methods[path] = http.MethodGet
+		if !strings.Contains(path, ".csv") { // A download has no stream of updates.
+			methods[strings.Replace(path, "/ui/", "/ui/events/", 1)] = http.MethodGet
+		}
 	}
 	for path, method := range methods {
 		if status, body, err := u.request(t.Context(), method, path); status != http.StatusUnauthorized {
