@@ -1,6 +1,7 @@
 package execute
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -186,7 +187,8 @@ func (b *binder) prepareBind(ctx context.Context, g *gangBind) error {
 	if len(g.gpus) == 0 && g.volumes == nil {
 		return nil
 	}
-	return b.checkNodes(g.Assignments) // The nodes may have changed during the wait.
+	// The pods and the nodes may have changed during the wait.
+	return cmp.Or(b.checkPods(g.Assignments), b.checkNodes(g.Assignments))
 }
 
 // assumeBound tells the cache that all pods of a gang are bound. If any assignment is stale, it changes nothing and returns false.
@@ -294,6 +296,16 @@ func hasMinimum(g *snapshot.Gang) bool {
 	return !slices.ContainsFunc(g.Groups, func(grp snapshot.Subgroup) bool {
 		return bound[grp.Name]+len(grp.Expected) < grp.Min
 	})
+}
+
+// checkPods checks that none of the pods was deleted or preempted. Without it, the others might be less than the minimum of their gang.
+func (b *binder) checkPods(pods []plan.Assignment) error {
+	for _, a := range pods {
+		if departure := b.cache.Departure(types.UID(a.UID)); departure != "" {
+			return fmt.Errorf("bind %s/%s: %s", a.Namespace, a.Pod, departure)
+		}
+	}
+	return nil
 }
 
 // checkNodes checks that the nodes still accept pods and have enough capacity for them. Other schedulers may have used

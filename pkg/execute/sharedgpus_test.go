@@ -19,9 +19,11 @@ import (
 
 	"github.com/capmgr/capmgr/pkg/gpu/sharing"
 	"github.com/capmgr/capmgr/pkg/model/plan"
+	"github.com/capmgr/capmgr/pkg/state"
 )
 
-// TestSharedGPUs binds two pods that share a GPU with one that does not. None is bound unless the holder gets its GPU.
+// TestSharedGPUs binds two pods that share a GPU with one that does not. None is bound unless the holder gets its GPU, and all
+// three can still be bound then.
 func TestSharedGPUs(t *testing.T) {
 	requests := map[string]map[string]string{"a": {"gpu-fraction": "0.5"}, "b": {"gpu-memory": "2000"}}
 	portions := map[string]string{"a": "0.50", "b": "0.25"}
@@ -30,13 +32,21 @@ func TestSharedGPUs(t *testing.T) {
 		exitCode int32
 		message  string // of the holder
 		node     string // of the holder
-		want     map[string]string
+		// meanwhile is what happens while the holder starts, or nil.
+		meanwhile func(*state.Cache)
+		want      map[string]string
 	}{
-		"the holder has a GPU": {"4", 0, "GPU-7", "n",
+		"the holder has a GPU": {"4", 0, "GPU-7", "n", nil,
 			map[string]string{"a": "GPU-7 for g", "b": "GPU-7 for g", "head": " for "}},
-		"the holder gets no GPU":        {"4", 1, "it is not set", "n", map[string]string{}},
-		"the node accepts fewer pods":   {"3", 0, "GPU-7", "n", map[string]string{}},
-		"the holder is on another node": {"4", 0, "GPU-7", "other", map[string]string{}},
+		"the holder gets no GPU":        {"4", 1, "it is not set", "n", nil, map[string]string{}},
+		"the node accepts fewer pods":   {"3", 0, "GPU-7", "n", nil, map[string]string{}},
+		"the holder is on another node": {"4", 0, "GPU-7", "other", nil, map[string]string{}},
+		"a pod is preempted meanwhile": {"4", 0, "GPU-7", "n",
+			func(c *state.Cache) { c.AssumeEvictionRequested([]types.UID{"a"}) }, map[string]string{}},
+		"a pod is deleted meanwhile": {"4", 0, "GPU-7", "n",
+			func(c *state.Cache) {
+				c.Pods().OnDelete(&corev1.Pod{ObjectMeta: metav1.ObjectMeta{Namespace: "ml", Name: "a", UID: "a"}})
+			}, map[string]string{}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			e, _ := newExecutor(t, &fakeCloud{})
@@ -61,6 +71,9 @@ func TestSharedGPUs(t *testing.T) {
 						}}}
 					if o.Namespace == e.GPUHolders.Namespace { // the informer delivers the holder
 						e.Cache.Pods().OnAdd(o, false)
+						if tt.meanwhile != nil {
+							tt.meanwhile(e.Cache)
+						}
 					}
 				}
 				return false, nil, nil

@@ -71,19 +71,35 @@ func (a *assumptions) IsBindingTo(node string) bool {
 func (a *assumptions) BindObstacle(uid types.UID, node string) string {
 	a.mu.Lock()
 	defer a.mu.Unlock()
+	if departure := a.departure(uid); departure != "" {
+		return departure
+	}
+	switch p := a.pods.byUID[uid]; {
+	case p.object.Spec.NodeName != "" || a.byPod[uid].node != "":
+		return "the pod is already bound"
+	case len(p.object.Spec.SchedulingGates) > 0:
+		return "the pod has scheduling gates"
+	}
+	return a.nodeObstacle(node)
+}
+
+// Departure returns how a pod has left or is leaving, or "" if it stays.
+func (a *assumptions) Departure(uid types.UID) string {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.departure(uid)
+}
+
+func (a *assumptions) departure(uid types.UID) string {
 	switch p := a.pods.byUID[uid]; {
 	case p == nil:
 		return "the pod no longer exists"
 	case p.object.DeletionTimestamp != nil:
 		return "the pod is being deleted"
-	case p.object.Spec.NodeName != "" || a.byPod[uid].node != "":
-		return "the pod is already bound"
-	case len(p.object.Spec.SchedulingGates) > 0:
-		return "the pod has scheduling gates"
 	case a.byPod[uid].removal != notRemoved:
 		return "the pod is being removed"
 	}
-	return a.nodeObstacle(node)
+	return ""
 }
 
 // NodeObstacle returns why a node accepts no pods, or "" if it does.
