@@ -169,15 +169,16 @@ func (w *world) checkLaunch(g *group, got int) {
 }
 
 // contendingMilliCPU returns the CPUs, in thousandths, that pending pods may take on the new nodes of a gang. It counts the gang's own
-// pods. It also counts the pods without GPUs of other gangs that have bought nodes, because only the GPUs of a new node are kept for its
-// buyer.
+// pods. It also counts the pods without GPUs of other gangs that have bought nodes or were promised a place on these, because only the
+// GPUs of a new node are kept for its buyer.
 func (w *world) contendingMilliCPU(of *gang) (milliCPU int64) {
 	for _, p := range w.pods.list() {
 		request := fit.Requests(p)
-		isRival := request.MilliGPU == 0 && slices.ContainsFunc(w.requests.list(), func(r *v1alpha1.CapacityRequest) bool {
+		hasBought := slices.ContainsFunc(w.requests.list(), func(r *v1alpha1.CapacityRequest) bool {
 			rival := w.gangOf(r.Spec.Gang.UID)
 			return isOpen(r) && rival != nil && rival.name == gangNameOf(p)
 		})
+		isRival := request.MilliGPU == 0 && (hasBought || w.isPromisedNodeOf(of, gangNameOf(p)))
 		if (gangNameOf(p) == of.name || isRival) && p.Spec.NodeName == "" && p.DeletionTimestamp == nil {
 			milliCPU += request.MilliCPU
 		}

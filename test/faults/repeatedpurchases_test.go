@@ -51,6 +51,7 @@ func (w *world) reservedNodes(of *gang) (nodes []string) {
 
 // recordSharedNodes records for each purchase of a plan where the plan puts the pods of other gangs.
 func (w *world) recordSharedNodes(p *plan.Plan) {
+	w.lastPromises = p.Promises
 	for _, step := range p.Steps {
 		create, ok := step.(plan.CreateCapacityRequest)
 		if !ok {
@@ -96,6 +97,18 @@ func (w *world) promisedToOthers(p *plan.Plan, create plan.CreateCapacityRequest
 		}
 	}
 	return nodes
+}
+
+// isPromisedNodeOf reports whether the most recent plan promises the gang with this name a place on a node that the buyer has requested.
+func (w *world) isPromisedNodeOf(buyer *gang, name string) bool {
+	isOnItsNode := func(at snapshot.Place) bool {
+		request, _, _ := strings.Cut(w.nameInRequest(at.Node), "/")
+		r := w.requests.get(buyer.workload.GetNamespace() + "/" + request)
+		return r != nil && isOpen(r) && r.Spec.Gang.UID == buyer.workload.GetUID()
+	}
+	return slices.ContainsFunc(w.lastPromises, func(p snapshot.Promise) bool {
+		return strings.Contains(string(p.Gang), "/"+name+"/") && slices.ContainsFunc(p.Places, isOnItsNode)
+	})
 }
 
 // nameInRequest names a launched node as a plan names the others of its request.

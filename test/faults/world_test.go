@@ -121,6 +121,7 @@ type world struct {
 	// at the last computation.
 	reconciledAt, occupiedAt, judgedAt uint64
 
+	lastPromises        []snapshot.Promise  // These are the promises of the most recent plan.
 	countedOnOtherNodes map[types.UID]bool  // These gangs have bought nodes for only some of their workers.
 	mostHeld            map[types.UID]int64 // This has the most GPUs, in thousandths, that each gang has held.
 	// preempted has the gangs of which capmgr has tried to evict a pod.
